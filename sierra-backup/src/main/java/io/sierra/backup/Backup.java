@@ -1,7 +1,7 @@
 package io.sierra.backup;
 
+import io.sierra.backup.BackupCut.CutSegment;
 import io.sierra.backup.BackupManifest.SegmentCopy;
-import io.sierra.backup.BackupSnapshotPosition.CutSegment;
 import io.sierra.backup.targets.Sha256;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
@@ -36,7 +36,7 @@ import java.util.UUID;
 
 /**
  * Backs up a store by copying its segment files, even while a server has the store open. The backup
- * ends at a <i>cut</i>: a consistent end position of all logs ({@link BackupSnapshotPosition}).
+ * ends at a <i>cut</i>: a consistent end position of all logs ({@link BackupCut}).
  *
  * <pre>
  * the target's copy of a segment      action
@@ -105,7 +105,7 @@ public final class Backup {
         this.target = target;
         this.listener = listener;
         this.clock = clock;
-        this.copier = new SegmentCopier(listener::read);
+        this.copier = new SegmentCopier(listener::onBytesRead);
     }
 
     /**
@@ -117,10 +117,10 @@ public final class Backup {
             BackupManifest manifest, int copiedFiles, long copiedBytes, long omittedEntries) {}
 
     /** Creates a backup of a single server. */
-    public static Result make(
+    public static Result create(
             StoreFiles store, BackupTarget target, BackupListener listener, InstantSource clock)
             throws IOException {
-        return make(store, new CommitKnowledge.SingleServer(), target, listener, clock);
+        return create(store, new CommitKnowledge.SingleServer(), target, listener, clock);
     }
 
     /**
@@ -130,18 +130,18 @@ public final class Backup {
      * @throws IOException if the target is too small or cannot be written; existing backups are
      *     unchanged
      */
-    public static Result make(
+    public static Result create(
             StoreFiles store,
             CommitKnowledge commits,
             BackupTarget target,
             BackupListener listener,
             InstantSource clock)
             throws IOException {
-        return make(store, commits, target, listener, clock, /* checksHistory= */ true);
+        return create(store, commits, target, listener, clock, /* checksHistory= */ true);
     }
 
     /** Tests skip the check, to imitate targets in which old releases have mixed histories. */
-    static Result make(
+    static Result create(
             StoreFiles store,
             CommitKnowledge commits,
             BackupTarget target,
@@ -151,12 +151,12 @@ public final class Backup {
             throws IOException {
         Instant start = clock.instant();
         claim(target, store.device());
-        Optional<UUID> loss = HistoryIdFile.LOSS.of(store.device());
-        List<BackupManifest> earlier = target.contents().readable();
+        Optional<UUID> loss = HistoryIdFile.LOSS.read(store.device());
+        List<BackupManifest> earlier = target.readContents().readable();
         SegmentReuseChecker reusable = new SegmentReuseChecker(target, listener);
         ColdStorageBypassDevice cold =
                 new ColdStorageBypassDevice(store, target, reusable, earlier);
-        StoreFiles files = StoreFiles.of(cold, store.meta());
+        StoreFiles files = StoreFiles.of(cold, store.metadata());
         if (checksHistory && !earlier.isEmpty()) {
             new BackupDivergenceCheck(files, target, reusable).run(earlier);
         }
@@ -164,17 +164,17 @@ public final class Backup {
             Result result =
                     new Backup(unpinned, commits, target, reusable, listener, clock)
                             .copyAll(earlier, start);
-            cold.record(result.manifest());
+            cold.recordColdCopies(result.manifest());
             String id = result.manifest().id();
             if (loss.isPresent() && !target.isAfterLoss(loss.get(), id)) {
                 UndoneErasureTracker.recordAndReport(
-                        target, result.manifest(), store.meta().storeId(), Set.of(), listener);
+                        target, result.manifest(), store.metadata().storeId(), Set.of(), listener);
             }
             if (commits instanceof CommitKnowledge.UnconfirmedNode) {
                 target.markPartial(id); // first, so that a crash cannot make the backup complete
             }
-            target.write(result.manifest());
-            target.markLoss(loss, id);
+            target.writeManifest(result.manifest());
+            target.markFirstBackupAfterLoss(loss, id);
             return result;
         }
     }
@@ -182,7 +182,7 @@ public final class Backup {
     /** Reserves the locked target for one of the data directories that have its store id. */
     private static void claim(BackupTarget target, Device store) throws IOException {
         if (!CloneId.matches(store, target.device())) {
-            target.requireNoSiblingOf(store);
+            target.requireNoBackupsOfClone(store);
             // Removes the files of a sibling's interrupted backup.
             var _ = new BackupPruner(target).prune(OptionalInt.empty());
             CloneId.ofStore(store).writeToTarget(target.device());
@@ -192,7 +192,7 @@ public final class Backup {
     private Result copyAll(List<BackupManifest> earlier, Instant start) throws IOException {
         for (BackupManifest manifest : earlier) {
             manifest.segments().stream()
-                    .filter(copy -> copy.damages().isEmpty())
+                    .filter(copy -> copy.corruptions().isEmpty())
                     .forEach(copy -> intactCopies.put(copy.file(), copy));
         }
         reportOfflinePartitions();
@@ -214,7 +214,7 @@ public final class Backup {
     private Result attempt(Instant start) throws IOException {
         isCutOutdated = false;
         recordGenerations();
-        BackupSnapshotPosition cut = BackupSnapshotPosition.of(store);
+        BackupCut cut = BackupCut.of(store);
         requireDiskSpace(store, cut);
         for (CutSegment segment : cut.segments()) {
             if (!segment.isLast() && !sealed.containsKey(segment.id().dataFile())) {
@@ -228,7 +228,7 @@ public final class Backup {
                 }
             }
             if (isCutOutdated) {
-                cut = BackupSnapshotPosition.of(pinned);
+                cut = BackupCut.of(pinned);
                 requireDiskSpace(pinned, cut);
             }
             return finish(pinned, cut, start);
@@ -257,10 +257,10 @@ public final class Backup {
     }
 
     private void recordGenerations() throws IOException {
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             for (SegmentFile file : store.segments(bucketId)) {
                 generations.put(file.id(), generationOf(store, file.id()));
-                if (store.meta().features().contains(FormatFeatures.REPLICAS)) {
+                if (store.metadata().features().contains(FormatFeatures.REPLICAS)) {
                     logCounts.putIfAbsent(file.id(), logCountOf(store, file.id()));
                 }
             }
@@ -269,7 +269,7 @@ public final class Backup {
 
     private static long generationOf(StoreFiles files, SegmentId id) {
         try {
-            return files.erasedNanos(id);
+            return files.lastCompactionNanos(id);
         } catch (IOException _) { // the copy step will report the error
             return 0;
         }
@@ -282,12 +282,11 @@ public final class Backup {
 
     /** Rereads {@code meta.json}, because a running server may have added features to it. */
     private StoreMetadata currentMeta() throws IOException {
-        return StoreMetadata.readIfUndamaged(store.device()).orElse(store.meta());
+        return StoreMetadata.readIfIntact(store.device()).orElse(store.metadata());
     }
 
     /** Copies the remaining segments of the final snapshot, and creates the manifest. */
-    private Result finish(StoreFiles pinned, BackupSnapshotPosition cut, Instant start)
-            throws IOException {
+    private Result finish(StoreFiles pinned, BackupCut cut, Instant start) throws IOException {
         List<SegmentCopy> copies = new ArrayList<>();
         for (CutSegment segment : cut.segments()) {
             SegmentCopy copy = sealed.get(segment.id().dataFile());
@@ -299,7 +298,7 @@ public final class Backup {
         List<UncommittedTail> tails =
                 commits instanceof CommitKnowledge.SingleServer
                         ? List.of()
-                        : cut.uncommittedTails(pinned, commits::confirmedEnd);
+                        : cut.uncommittedTails(pinned, commits::committedEnd);
         BackupManifest manifest =
                 BackupManifest.of(
                         target.nextId(start),
@@ -313,15 +312,15 @@ public final class Backup {
         return new Result(manifest, copiedFiles, copiedBytes, omittedEntries);
     }
 
-    private void requireDiskSpace(StoreFiles files, BackupSnapshotPosition cut) throws IOException {
+    private void requireDiskSpace(StoreFiles files, BackupCut cut) throws IOException {
         long needed = 0;
         for (CutSegment segment : cut.segments()) {
             if (!sealed.containsKey(segment.id().dataFile())
-                    && target.lengthOf(pathOf(files, segment)) != segment.end()) {
+                    && target.logLengthOf(pathOf(files, segment)) != segment.end()) {
                 needed += packedBytes(files, segment).orElse(segment.end());
             }
         }
-        listener.planned(copiedBytes + needed);
+        listener.onBytesPlanned(copiedBytes + needed);
         long usable = target.device().usableBytes();
         if (needed + RESERVED_BYTES > usable) {
             throw new IOException(
@@ -343,7 +342,7 @@ public final class Backup {
 
     private boolean hasCopy(String path) throws IOException {
         SegmentCopy listed = intactCopies.get(path);
-        return target.device().exists(path) && (listed == null || reusable.contains(listed));
+        return target.device().exists(path) && (listed == null || reusable.isReusable(listed));
     }
 
     /** Returns the file length if the segment is packed and can be copied without unpacking. */
@@ -351,7 +350,7 @@ public final class Backup {
             throws IOException {
         try (DeviceFile source = files.device().openForReading(segment.id().dataFile())) {
             return staysPacked(segment, source)
-                    ? OptionalLong.of(source.stored().size())
+                    ? OptionalLong.of(source.physicalFile().size())
                     : OptionalLong.empty();
         } catch (NoSuchFileException | FileNotFoundException _) {
             return OptionalLong.empty();
@@ -361,7 +360,7 @@ public final class Backup {
     /** Returns true if the copy can stay packed. The last segment cannot: it takes appends. */
     private static boolean staysPacked(CutSegment segment, DeviceFile source) throws IOException {
         return source.isPacked()
-                && BackupTarget.logBytes(source) == segment.end()
+                && BackupTarget.logLengthBytes(source) == segment.end()
                 && !segment.isLast();
     }
 
@@ -369,17 +368,17 @@ public final class Backup {
     static String pathOf(BackupTarget target, SegmentId id, String identity) throws IOException {
         return target.segmentsDirectory(id.bucketId())
                 + "/"
-                + BackupDirectoryLayout.copyName(id.segmentNumber(), identity);
+                + BackupDirectoryLayout.segmentCopyFileName(id.segmentNumber(), identity);
     }
 
     private SegmentCopy copyOf(StoreFiles files, CutSegment segment) throws IOException {
         String path = pathOf(files, segment);
         SegmentCopy listed = intactCopies.get(path);
-        if (listed != null && reusable.contains(listed)) {
+        if (listed != null && reusable.isReusable(listed)) {
             reportCorruption(segment);
             return listed;
         }
-        if (listed == null && target.lengthOf(path) == segment.end()) {
+        if (listed == null && target.logLengthOf(path) == segment.end()) {
             Optional<SegmentCopy> found = reuseOrphanedCopy(segment, path);
             if (found.isPresent()) {
                 reportCorruption(segment);
@@ -400,19 +399,20 @@ public final class Backup {
 
     /** Reports offline partitions, whose corrupt segments may be reused and thus never read. */
     private void reportOfflinePartitions() throws IOException {
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
-            store.damageNotes(bucketId)
-                    .forEach((partitionId, damage) ->
-                            listener.damaged(
-                                    "partition %d is offline: %s".formatted(partitionId, damage)));
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
+            store.corruptionByPartition(bucketId)
+                    .forEach((partitionId, corruption) ->
+                            listener.onCorruption(
+                                    "partition %d is offline: %s"
+                                            .formatted(partitionId, corruption)));
         }
     }
 
     /** Reports corruption in the store's segment even though the target has an intact copy. */
     private void reportCorruption(CutSegment segment) {
-        segment.damages().forEach(damage -> listener.damaged(damage.problem()));
+        segment.corruptions().forEach(corruption -> listener.onCorruption(corruption.problem()));
         if (segment.file().kind() == Kind.MISSING) {
-            listener.damaged(store.describe(segment.id().dataFile()) + " is missing");
+            listener.onCorruption(store.describe(segment.id().dataFile()) + " is missing");
         }
     }
 
@@ -429,7 +429,7 @@ public final class Backup {
     private SegmentCopy missing(CutSegment segment) {
         SegmentId id = segment.id();
         String problem = store.describe(id.dataFile()) + " is missing";
-        listener.damaged(problem);
+        listener.onCorruption(problem);
         return new SegmentCopy(id.bucketId(), id.segmentNumber(), "", 0, "", List.of(problem));
     }
 
@@ -442,31 +442,36 @@ public final class Backup {
         boolean isPacked;
         try (DeviceFile source = pinned.device().openForReading(segment.id().dataFile())) {
             isPacked = staysPacked(segment, source);
-            length = isPacked ? source.stored().size() : segment.end();
+            length = isPacked ? source.physicalFile().size() : segment.end();
             copied =
-                    copier.copy(isPacked ? source.stored() : source, length, device, temporaryPath);
+                    copier.copy(
+                            isPacked ? source.physicalFile() : source,
+                            length,
+                            device,
+                            temporaryPath);
         } catch (ColdSegmentFile.ReplacedException e) {
             device.delete(temporaryPath);
             throw e;
         }
         Set<String> found = new LinkedHashSet<>(copied.problems());
         found.addAll(verifyCopy(segment, temporaryPath));
-        segment.damages().forEach(damage -> found.add(damage.problem())); // such as a truncation
-        List<String> damages = List.copyOf(found);
-        damages.forEach(listener::damaged);
+        segment.corruptions()
+                .forEach(corruption -> found.add(corruption.problem())); // such as a truncation
+        List<String> corruptions = List.copyOf(found);
+        corruptions.forEach(listener::onCorruption);
         // The segment may have been compacted since its path was chosen.
         String name =
                 pathOf(target, segment.id(), segment.identity())
                         .replace(
                                 ".evts",
-                                (damages.isEmpty()
+                                (corruptions.isEmpty()
                                                 ? ""
                                                 : "-damaged-" + copied.sha256().substring(0, 8))
                                         + (isPacked ? BackupTarget.PACKED_SUFFIX : ".evts"));
         device.rename(temporaryPath, name);
         copiedFiles++;
         copiedBytes += length;
-        return manifestEntry(segment, name, copied.sha256(), damages);
+        return manifestEntry(segment, name, copied.sha256(), corruptions);
     }
 
     private List<String> verifyCopy(CutSegment segment, String path) throws IOException {
@@ -476,9 +481,9 @@ public final class Backup {
     }
 
     private static SegmentCopy manifestEntry(
-            CutSegment segment, String path, String sha256, List<String> damages) {
+            CutSegment segment, String path, String sha256, List<String> corruptions) {
         SegmentId id = segment.id();
         return new SegmentCopy(
-                id.bucketId(), id.segmentNumber(), path, segment.end(), sha256, damages);
+                id.bucketId(), id.segmentNumber(), path, segment.end(), sha256, corruptions);
     }
 }

@@ -39,12 +39,12 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
 
     /** Throws if the store lacks events of the backup, except through deletion or corruption. */
     void run(List<BackupManifest> oldestFirst) throws IOException {
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             List<SegmentFile> files = store.segments(bucketId);
             for (BackupManifest backup : oldestFirst.reversed()) {
                 List<SegmentCopy> copies = backup.segmentsOf(bucketId);
                 if (!copies.isEmpty()
-                        && copies.getLast().damages().isEmpty()
+                        && copies.getLast().corruptions().isEmpty()
                         && compare(files, copies.getLast())) {
                     break;
                 }
@@ -61,17 +61,17 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
             return false;
         }
         require(number < files.size() && file.hasFrames(), copy);
-        if (store.headerDamage(file.id()) != null) {
+        if (store.headerCorruption(file.id()) != null) {
             return false;
         }
-        if (reusable.contains(copy)) {
+        if (reusable.isReusable(copy)) {
             LogEntryPresenceCheck search =
                     new LogEntryPresenceCheck(store, unmatchedEntries(file, copy));
-            require(search.findsAllAround(files, number), copy);
+            require(search.containsAllEntries(files, number), copy);
             return true;
         }
-        if (BackupSnapshotPosition.rewriteMarker(store, file) != 0
-                || !LogEnd.scan(store.walk(file, _ -> {})).damages().isEmpty()) {
+        if (BackupCut.rewriteMarker(store, file) != 0
+                || !LogEnd.scan(store.walkFrames(file, _ -> {})).corruptions().isEmpty()) {
             return false;
         }
         try (DeviceFile data = store.device().openForReading(file.id().dataFile())) {
@@ -90,11 +90,11 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
         Map<Integer, PartitionLogTracker<UncommittedEntry>> logs = new HashMap<>();
         LogWalk walk = new LogWalk(List.of(), new LogWalk.Listener() {});
         for (int id : store.partitionIds(copy.bucketId())) {
-            walk.followInto(logs.computeIfAbsent(id, PartitionLogTracker::new));
+            walk.trackPartition(logs.computeIfAbsent(id, PartitionLogTracker::new));
         }
         Set<Integer> rewritten = new HashSet<>();
-        try (FrameWalk backedUp = target.walk(copy, file.id());
-                FrameWalk stored = store.walk(file, _ -> {})) {
+        try (FrameWalk backedUp = target.walkFrames(copy, file.id());
+                FrameWalk stored = store.walkFrames(file, _ -> {})) {
             FrameReader expected = backedUp.frame();
             FrameReader found = stored.frame();
             boolean hasFrame = stored.next();
@@ -107,7 +107,7 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
                 if (hasFrame && isLoss(stored)) {
                     break;
                 }
-                walk.follow(expected);
+                walk.replayFrame(expected);
                 if (expected.kind() == FrameKind.CHECKPOINT
                         && !(hasFrame && startsAlike(expected, found))) {
                     require(hasFrame && mayHaveMovedStart(file), copy);
@@ -131,7 +131,7 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
         logs.keySet().retainAll(rewritten);
         for (PartitionLogTracker<UncommittedEntry> log : logs.values()) {
             // A rewrite drops the uncommitted entries that a leader has replaced.
-            Position end = log.confirmedPosition(/* damaged= */ false);
+            Position end = log.committedPosition(/* corrupted= */ false);
             if (end.lastLogIndex() > 0) {
                 unmatched.putIfAbsent(
                         end.partitionId(),
@@ -143,7 +143,7 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
     }
 
     private static boolean isLoss(FrameWalk frames) {
-        return frames.damage() != null || frames.frame().isLoss();
+        return frames.corruptRange() != null || frames.frame().isAcceptedLoss();
     }
 
     private static boolean isSame(FrameReader expected, FrameReader found) {
@@ -158,12 +158,12 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
 
     /** Healing writes a durable end of 0. An append records at least the checkpoint's end. */
     private static boolean isHealed(FrameReader frame) {
-        return frame.durableEnd() == 0;
+        return frame.durableEndOffset() == 0;
     }
 
     /** Only healing lets the previous segment exceed the segment size, to make space for a move. */
     private boolean mayHaveMovedStart(SegmentFile file) throws IOException {
-        return store.header(file.id()).previousDataEnd() > store.meta().segmentSizeBytes();
+        return store.header(file.id()).previousDataEnd() > store.metadata().segmentSizeBytes();
     }
 
     private static boolean startsAlike(FrameReader expected, FrameReader found) {
@@ -179,7 +179,7 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
     private static Map<Integer, Integer> digestsIn(FrameReader checkpoint) {
         Map<Integer, Integer> digests = new HashMap<>();
         checkpoint.checkpoint().stream()
-                .filter(end -> !end.damaged())
+                .filter(end -> !end.corrupted())
                 .forEach(end -> digests.put(end.partitionId(), end.digest()));
         return digests;
     }

@@ -70,7 +70,7 @@ public final class BackupEventCounter {
 
     private long startOf(BackupManifest backup, SegmentCopy copy) throws IOException {
         if (!starts.containsKey(copy)) {
-            List<Position> checkpoint = target.checkpointOf(copy, backup.idOf(copy));
+            List<Position> checkpoint = target.checkpointOf(copy, backup.segmentIdOf(copy));
             starts.put(copy, checkpoint.stream().mapToLong(Position::nextSequence).sum());
         }
         return starts.get(copy);
@@ -80,18 +80,19 @@ public final class BackupEventCounter {
     private long readJumps(BackupManifest backup, SegmentCopy copy, long sequences)
             throws IOException {
         try (DeviceFile file = target.open(copy)) {
-            SegmentHeader header = SegmentHeader.read(file, backup.idOf(copy));
-            if (!header.isOfAcceptedLoss()
+            SegmentHeader header = SegmentHeader.read(file, backup.segmentIdOf(copy));
+            if (!header.hasAcceptedLoss()
                     && sequences - header.lostNumbers() < SequenceJump.MIN_LENGTH) {
                 return header.lostNumbers();
             }
         }
         // A replica may have stored a jump more than once.
         Map<List<Long>, Long> lengths = new HashMap<>();
-        try (FrameWalk frames = target.walkRemains(copy, backup.idOf(copy))) {
+        try (FrameWalk frames =
+                target.walkFramesAllowingTruncation(copy, backup.segmentIdOf(copy))) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
-                if (frame.isJump()) {
+                if (frame.isSequenceJump()) {
                     lengths.put(
                             List.of((long) frame.partitionId(), frame.firstSequence()),
                             frame.endSequence() - frame.firstSequence());

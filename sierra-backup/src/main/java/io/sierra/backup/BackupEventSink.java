@@ -24,11 +24,11 @@ public interface BackupEventSink {
     /** A sink that continues an earlier backup. */
     interface Appender extends BackupEventSink {
         /** Returns the next sequence of a partition. */
-        long endOf(int partitionId);
+        long endSequenceOf(int partitionId);
 
         /** Returns the sequence from which the sink lacks the erasures of a partition. */
-        default long erasuresEndOf(int partitionId) {
-            return endOf(partitionId);
+        default long erasureEndSequenceOf(int partitionId) {
+            return endSequenceOf(partitionId);
         }
 
         /** Returns null if there is no event to compare with the source. */
@@ -36,15 +36,17 @@ public interface BackupEventSink {
     }
 
     /** Appends the events of one transaction. */
-    default void add(int partitionId, List<Event> transaction, long[] timestampsNanos)
+    default void addTransaction(int partitionId, List<Event> transaction, long[] timestampsNanos)
             throws IOException {}
 
     /** Appends a range of expired events. */
-    default void addGone(int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
+    default void addExpiredRange(
+            int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
             throws IOException {}
 
     /** Appends a range of events whose loss was accepted. */
-    default void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions)
+    default void addLostRange(
+            int partitionId, long endSequence, List<LostEntries.Versions> versions)
             throws IOException {}
 
     /** Applies a tombstone that follows the cut, without appending the tombstone. */

@@ -5,29 +5,29 @@ public interface BackupListener {
     BackupListener NONE = new BackupListener() {};
 
     /** Reports the total number of bytes that will be read. */
-    default void planned(long lengthBytes) {}
+    default void onBytesPlanned(long lengthBytes) {}
 
     /** Reports that {@code lengthBytes} more bytes have been read. */
-    default void read(long lengthBytes) {}
+    default void onBytesRead(long lengthBytes) {}
 
     /** Describes a deletion from a later backup that the restore applied. */
-    default void applied(String deletion) {}
+    default void onDeletionApplied(String deletion) {}
 
     /** Describes a deletion from a later backup that the restore skipped, with the reason. */
-    default void skipped(String deletion) {}
+    default void onDeletionSkipped(String deletion) {}
 
     /** Reports a later backup whose tombstones are ignored because its history has diverged. */
-    default void ofAnotherHistory(String backupId) {}
+    default void onDivergedBackup(String backupId) {}
 
     /** Reports a faulty file of an earlier backup, whose data this backup copies again. */
-    default void notReused(String problem) {}
+    default void onFileNotReused(String problem) {}
 
     /** Reports a problem that does not affect the result. */
-    default void warning(String problem) {}
+    default void onWarning(String problem) {}
 
     /** Reports why the result must not count as a success, although the work continues. */
-    default void incomplete(String problem) {}
+    default void onIncomplete(String problem) {}
 
     /** Reports corruption; the message names the file and offset. */
-    default void damaged(String problem) {}
+    default void onCorruption(String problem) {}
 }

@@ -71,7 +71,7 @@ public record BackupManifest(
      * @param file the path relative to the target directory
      * @param lengthBytes the length of the log, which is also the file length unless it is packed
      * @param sha256 the file's checksum, as {@code sha256sum} prints it
-     * @param damages descriptions of the corrupt parts; a corrupt copy is never reused
+     * @param corruptions descriptions of the corrupt parts; a corrupt copy is never reused
      */
     public record SegmentCopy(
             @JsonProperty("bucket") int bucketId,
@@ -79,9 +79,9 @@ public record BackupManifest(
             @JsonProperty("file") String file,
             @JsonProperty("length_bytes") long lengthBytes,
             @JsonProperty("sha256") String sha256,
-            @JsonProperty("damages") List<String> damages) {
+            @JsonProperty("damages") List<String> corruptions) {
         public SegmentCopy {
-            damages = List.copyOf(damages);
+            corruptions = List.copyOf(corruptions);
         }
     }
 
@@ -120,13 +120,13 @@ public record BackupManifest(
     }
 
     /** Returns this manifest for a backup in which a partition ends early. */
-    public BackupManifest asLagging() {
+    public BackupManifest withLaggingPartitions() {
         BackupManifest manifest = with(FORMAT_VERSION_OF_LAGGING, "");
         return manifest.withChecksum(manifest.computedChecksum());
     }
 
     /** Returns true if a partition ends early. */
-    public boolean lags() {
+    public boolean hasLaggingPartitions() {
         return formatVersion == FORMAT_VERSION_OF_LAGGING;
     }
 
@@ -187,19 +187,19 @@ public record BackupManifest(
         return segments.stream().filter(copy -> copy.bucketId() == bucketId).toList();
     }
 
-    public SegmentId idOf(SegmentCopy copy) {
+    public SegmentId segmentIdOf(SegmentCopy copy) {
         return new SegmentId(copy.bucketId(), copy.segmentNumber(), SegmentId.saltOf(storeId()));
     }
 
     /** Returns the entry of a segment under its name in a data directory. */
-    public SegmentCopy inStore(SegmentCopy copy) {
+    public SegmentCopy withDataDirectoryPath(SegmentCopy copy) {
         return new SegmentCopy(
                 copy.bucketId(),
                 copy.segmentNumber(),
-                idOf(copy).dataFile(),
+                segmentIdOf(copy).dataFile(),
                 copy.lengthBytes(),
                 copy.sha256(),
-                copy.damages());
+                copy.corruptions());
     }
 
     /**
@@ -214,7 +214,7 @@ public record BackupManifest(
         for (int bucketId = 0; bucketId < store.bucketCount(); bucketId++) {
             List<SegmentCopy> copies = segmentsOf(bucketId);
             // Corruption can hide the end of a partition, which then looks empty.
-            if (copies.isEmpty() || !copies.getLast().damages().isEmpty()) {
+            if (copies.isEmpty() || !copies.getLast().corruptions().isEmpty()) {
                 for (int id : store.partitioning().partitionsOf(bucketId)) {
                     ends[id] = Long.MAX_VALUE;
                 }
@@ -225,7 +225,7 @@ public record BackupManifest(
     }
 
     /** Returns the sum of the partitions' ends; {@link BackupEventCounter} omits the jumps. */
-    public long events() {
+    public long sequenceCount() {
         return partitions.stream().mapToLong(PartitionEnd::events).sum();
     }
 
@@ -235,8 +235,8 @@ public record BackupManifest(
     }
 
     /** Returns the corruption that was found when the backup was made. */
-    public List<String> damages() {
-        return segments.stream().flatMap(copy -> copy.damages().stream()).toList();
+    public List<String> corruptions() {
+        return segments.stream().flatMap(copy -> copy.corruptions().stream()).toList();
     }
 
     /** Replaces the entries of the segments, and keeps the checksum. */

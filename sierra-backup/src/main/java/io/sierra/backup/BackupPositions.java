@@ -17,17 +17,17 @@ public final class BackupPositions implements BackupEventSink.Appender {
     private final Map<Integer, Long> erasureEnds = new HashMap<>();
     private final Map<Integer, LastEvent> lastEvents = new HashMap<>();
 
-    /** The length of the jumps that {@link #events} omits. */
+    /** The length of the jumps that {@link #eventCount} omits. */
     private long jumped;
 
     public BackupPositions(BackupManifest base) {
         base.partitions().forEach(end -> ends.put(end.partitionId(), end.events()));
     }
 
-    /** Also finds the jumps in the base, for {@link #events}. */
+    /** Also finds the jumps in the base, for {@link #eventCount}. */
     public BackupPositions(BackupManifest base, BackupTarget target) {
         this(base);
-        jumped = base.events() - new BackupEventCounter(target).count(base);
+        jumped = base.sequenceCount() - new BackupEventCounter(target).count(base);
     }
 
     public BackupPositions(BackupPositions other) {
@@ -37,12 +37,12 @@ public final class BackupPositions implements BackupEventSink.Appender {
         lastEvents.putAll(other.lastEvents);
     }
 
-    public long events() {
+    public long eventCount() {
         return ends.values().stream().mapToLong(Long::longValue).sum() - jumped;
     }
 
     @Override
-    public long endOf(int partitionId) {
+    public long endSequenceOf(int partitionId) {
         return ends.getOrDefault(partitionId, 0L);
     }
 
@@ -52,35 +52,37 @@ public final class BackupPositions implements BackupEventSink.Appender {
     }
 
     @Override
-    public void add(int partitionId, List<EventBackup.Event> transaction, long[] timestampsNanos) {
+    public void addTransaction(
+            int partitionId, List<EventBackup.Event> transaction, long[] timestampsNanos) {
         ends.put(partitionId, transaction.getLast().sequence() + 1);
         lastEvents.put(partitionId, LastEvent.of(transaction));
     }
 
     @Override
-    public void addGone(
+    public void addExpiredRange(
             int partitionId, long endSequence, List<LostEntries.Versions> lastVersions) {
         ends.put(partitionId, endSequence);
     }
 
     @Override
-    public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions) {
-        if (SequenceJump.isMarked(endOf(partitionId), endSequence, versions)) {
-            jumped += endSequence - endOf(partitionId);
+    public void addLostRange(
+            int partitionId, long endSequence, List<LostEntries.Versions> versions) {
+        if (SequenceJump.isJumpMarker(endSequenceOf(partitionId), endSequence, versions)) {
+            jumped += endSequence - endSequenceOf(partitionId);
         }
         ends.put(partitionId, endSequence);
     }
 
     @Override
     public void recordTombstone(int partitionId, EventBackup.Event tombstone) {
-        if (!Tombstone.isOrderToExpire(tombstone.event())) {
+        if (!Tombstone.isExpiry(tombstone.event())) {
             erasureEnds.merge(partitionId, tombstone.sequence() + 1, Math::max);
         }
     }
 
     @Override
-    public long erasuresEndOf(int partitionId) {
-        return Math.max(endOf(partitionId), erasureEnds.getOrDefault(partitionId, 0L));
+    public long erasureEndSequenceOf(int partitionId) {
+        return Math.max(endSequenceOf(partitionId), erasureEnds.getOrDefault(partitionId, 0L));
     }
 
     @Override

@@ -39,7 +39,7 @@ public final class BackupPruner {
      * @throws IOException if a manifest is unreadable; its files are unknown, so nothing is removed
      */
     public List<String> prune(OptionalInt keep) throws IOException {
-        return prune(target.contents(), keep);
+        return prune(target.readContents(), keep);
     }
 
     /** Like {@link #prune(OptionalInt)}, given the contents that were read under the lock. */
@@ -68,7 +68,7 @@ public final class BackupPruner {
         for (BackupManifest backup : oldestFirst.reversed()) {
             if (isReplaced(backup, newerIntact, keep)) {
                 expired.addFirst(backup.id());
-            } else if (backup.damages().isEmpty() && !backup.lags()) {
+            } else if (backup.corruptions().isEmpty() && !backup.hasLaggingPartitions()) {
                 newerIntact.add(backup);
             }
         }
@@ -100,7 +100,7 @@ public final class BackupPruner {
      * so that a retry completes the work.
      */
     public void removeWithoutLock(List<String> ids) throws IOException {
-        List<BackupManifest> manifests = allManifests(target.contents());
+        List<BackupManifest> manifests = allManifests(target.readContents());
         Set<String> files = new HashSet<>();
         for (BackupManifest backup : manifests) {
             backup.segments().stream()
@@ -123,14 +123,14 @@ public final class BackupPruner {
     }
 
     /** Like {@link #prune}, for a full target of this store that no backup is writing to. */
-    public List<String> pruneFull(UUID storeId, int keep) throws IOException {
-        List<BackupManifest> manifests = target.contents().readable();
+    public List<String> pruneWhenDiskFull(UUID storeId, int keep) throws IOException {
+        List<BackupManifest> manifests = target.readContents().readable();
         List<String> removed = new ArrayList<>();
         if (target.storeId().equals(Optional.of(storeId))
                 && !ObjectStoreLease.isHeld(target.objects())) {
             removed.addAll(expired(manifests, keep));
             if (!removed.isEmpty()) { // no new backup has verified the files that remain
-                int firstSpared = newestVerified(manifests).orElse(manifests.size());
+                int firstSpared = indexOfNewestIntact(manifests).orElse(manifests.size());
                 manifests
                         .subList(firstSpared, manifests.size())
                         .forEach(spared -> removed.remove(spared.id()));
@@ -141,13 +141,13 @@ public final class BackupPruner {
     }
 
     /** Returns the index of the newest complete backup whose files are intact. */
-    public OptionalInt newestVerified(List<BackupManifest> manifests) throws IOException {
+    public OptionalInt indexOfNewestIntact(List<BackupManifest> manifests) throws IOException {
         SegmentReuseChecker intact = new SegmentReuseChecker(target, BackupListener.NONE);
         for (int i = manifests.size() - 1; i >= 0; i--) {
             BackupManifest backup = manifests.get(i);
-            boolean isIntact = backup.damages().isEmpty() && !backup.lags();
+            boolean isIntact = backup.corruptions().isEmpty() && !backup.hasLaggingPartitions();
             for (SegmentCopy copy : backup.segments()) {
-                isIntact = isIntact && intact.contains(copy);
+                isIntact = isIntact && intact.isReusable(copy);
             }
             if (isIntact) {
                 return OptionalInt.of(i);

@@ -129,11 +129,11 @@ public final class BackupTarget implements AutoCloseable {
     /**
      * Returns a view of a restore's directory, in which new copies are the store's own segments.
      */
-    public static BackupTarget ofRestore(Device device) {
-        return ofRestore(device, SegmentContentHints.NONE);
+    public static BackupTarget forRestoreDirectory(Device device) {
+        return forRestoreDirectory(device, SegmentContentHints.NONE);
     }
 
-    public static BackupTarget ofRestore(Device device, SegmentContentHints preview) {
+    public static BackupTarget forRestoreDirectory(Device device, SegmentContentHints preview) {
         return new BackupTarget(device, /* isRestore= */ true, preview);
     }
 
@@ -146,7 +146,7 @@ public final class BackupTarget implements AutoCloseable {
         return maxTombstones;
     }
 
-    public void limitTombstonesTo(int count) {
+    public void setMaxTombstones(int count) {
         maxTombstones = count;
     }
 
@@ -202,7 +202,7 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Returns true if an error message means that a target has no space for a write. */
-    public static boolean meansFull(@Nullable String message) {
+    public static boolean isDiskFullMessage(@Nullable String message) {
         // A path may contain any word.
         return message != null && FULL.matcher(message.replaceAll("/\\S*", "")).find();
     }
@@ -240,7 +240,7 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Throws if the target has the backups of a {@linkplain CloneId sibling} of a store. */
-    public void requireNoSiblingOf(Device store) throws IOException {
+    public void requireNoBackupsOfClone(Device store) throws IOException {
         if (!CloneId.matches(store, device) && !ids().isEmpty()) {
             throw new IOException(
                     "%s contains backups of another node, or of a disk that has been replaced: use a new target, or move these backups away"
@@ -258,7 +258,7 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Returns a recent time by the target's clock. The caller must hold the lock. */
-    public long lockMillis() throws IOException {
+    public long lockTimeMillis() throws IOException {
         List<ObjectStore.Entry> locks =
                 device instanceof ObjectStoreDevice
                         ? objects().list(ObjectStoreLease.FOLDER, "", 1)
@@ -291,7 +291,7 @@ public final class BackupTarget implements AutoCloseable {
         return sharedManifests == null ? new ManifestCache() : sharedManifests;
     }
 
-    public Contents contents() throws IOException {
+    public Contents readContents() throws IOException {
         ManifestCache cache = manifestCache();
         List<BackupManifest> readable = new ArrayList<>();
         List<String> problems = new ArrayList<>();
@@ -351,7 +351,7 @@ public final class BackupTarget implements AutoCloseable {
         return ids().stream().max(Comparator.naturalOrder());
     }
 
-    public BackupManifest newestBase() throws IOException {
+    public BackupManifest newestBaseManifest() throws IOException {
         List<String> ids = baseIds();
         if (ids.isEmpty() || !device.exists(STORE_ID)) {
             throw new CorruptBackupTargetException(
@@ -369,10 +369,10 @@ public final class BackupTarget implements AutoCloseable {
     /** Returns empty for a new target. */
     public Optional<UUID> storeId() throws IOException {
         if (!device.exists(STORE_ID)) {
-            return contents().readable().stream().findAny().map(BackupManifest::storeId);
+            return readContents().readable().stream().findAny().map(BackupManifest::storeId);
         }
         try {
-            return Optional.of(UUID.fromString(text(STORE_ID).strip()));
+            return Optional.of(UUID.fromString(readText(STORE_ID).strip()));
         } catch (IllegalArgumentException e) {
             throw new IOException(
                     device.describe(STORE_ID)
@@ -388,12 +388,12 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Commits a backup by writing its manifest. Its segments must already be durable. */
-    public void write(BackupManifest manifest) throws IOException {
+    public void writeManifest(BackupManifest manifest) throws IOException {
         AtomicFile.write(device, manifestPath(manifest.id()), manifest.toJson());
     }
 
     /** Returns true if another process has pruned a backup since its manifest was read. */
-    public boolean isRemoved(BackupManifest backup) throws IOException {
+    public boolean isPruned(BackupManifest backup) throws IOException {
         return !device.exists(manifestPath(backup.id()));
     }
 
@@ -434,32 +434,32 @@ public final class BackupTarget implements AutoCloseable {
     Set<Integer> markedLagging(String id) throws IOException {
         try {
             return device.exists(laggingPath(id))
-                    ? text(laggingPath(id))
+                    ? readText(laggingPath(id))
                             .lines()
                             .map(Integer::valueOf)
                             .collect(Collectors.toCollection(TreeSet::new))
                     : Set.of();
         } catch (NumberFormatException _) {
-            return Set.of(); // see RecoveryPoints.unknownLagIn
+            return Set.of(); // see RecoveryPoints.describeUnknownLag
         }
     }
 
     /** Records the first backup that was read after a loss, once its manifest is written. */
-    public void markLoss(Optional<UUID> loss, String id) throws IOException {
+    public void markFirstBackupAfterLoss(Optional<UUID> loss, String id) throws IOException {
         if (loss.isPresent() && !isAfterLoss(loss.get(), id)) {
             AtomicFile.write(device, lossPath(loss.get()), id.getBytes(StandardCharsets.UTF_8));
         }
     }
 
     /** Throws unless a backup is known to lack the events of the store's loss. */
-    public void requireAfterLoss(Optional<UUID> loss, String id) throws IOException {
+    public void requireBackupAfterLoss(Optional<UUID> loss, String id) throws IOException {
         if (loss.isPresent() && !isAfterLoss(loss.get(), id)) {
             throw new LostEventsInBackupException();
         }
     }
 
     boolean isAfterLoss(UUID loss, String id) throws IOException {
-        String first = device.exists(lossPath(loss)) ? text(lossPath(loss)) : "";
+        String first = device.exists(lossPath(loss)) ? readText(lossPath(loss)) : "";
         return BackupId.isValid(first) && first.compareTo(id) <= 0;
     }
 
@@ -475,16 +475,16 @@ public final class BackupTarget implements AutoCloseable {
         return MANIFESTS + "/" + id + PARTIAL_SUFFIX;
     }
 
-    /** Makes {@link #problemOf} check only the length of all other copies. */
-    public void limitChecksumsTo(Predicate<SegmentCopy> copies) {
+    /** Makes {@link #verifyCopy} check only the length of all other copies. */
+    public void setChecksumFilter(Predicate<SegmentCopy> copies) {
         needsChecksum = copies;
     }
 
     /** Reads a copy, and describes how the file differs from its manifest entry, if at all. */
-    public Optional<String> problemOf(SegmentCopy copy) throws StorageUnavailableException {
+    public Optional<String> verifyCopy(SegmentCopy copy) throws StorageUnavailableException {
         try (DeviceFile file = open(copy)) {
             return needsChecksum.test(copy)
-                    ? checksumProblem(copy, Sha256.of(file))
+                    ? describeChecksumMismatch(copy, Sha256.of(file))
                     : Optional.empty();
         } catch (StorageUnavailableException e) {
             throw e;
@@ -499,7 +499,7 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
-    public Optional<String> checksumProblem(SegmentCopy copy, String sha256) {
+    public Optional<String> describeChecksumMismatch(SegmentCopy copy, String sha256) {
         return sha256.equals(copy.sha256())
                 ? Optional.empty()
                 : Optional.of(
@@ -507,7 +507,7 @@ public final class BackupTarget implements AutoCloseable {
                                 .formatted(describe(copy), copy.sha256(), sha256));
     }
 
-    public IOException otherStoreError() {
+    public IOException ownedByOtherStoreError() {
         return divergedError("another store or restored copy owns the target");
     }
 
@@ -526,24 +526,24 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Returns the length of the log in a file, or -1 if the file does not exist. */
-    public long lengthOf(String path) throws IOException {
+    public long logLengthOf(String path) throws IOException {
         if (!device.exists(path)) {
             return -1;
         }
         try (DeviceFile file = device.openForReading(path)) {
-            return logBytes(file);
+            return logLengthBytes(file);
         }
     }
 
     /** Returns the length of a file's log; a packed file has space for one more frame after it. */
-    public static long logBytes(DeviceFile file) throws IOException {
-        return file.size() - (file.isPacked() ? FrameEncoder.lengthOfEmpty() : 0);
+    public static long logLengthBytes(DeviceFile file) throws IOException {
+        return file.size() - (file.isPacked() ? FrameEncoder.lengthOfEmptyFrame() : 0);
     }
 
     /** Opens a segment copy; throws if it is missing or its length differs from the manifest. */
     public DeviceFile open(SegmentCopy copy) throws IOException {
         DeviceFile file = device.openForReading(copy.file());
-        if (logBytes(file) != copy.lengthBytes()) {
+        if (logLengthBytes(file) != copy.lengthBytes()) {
             file.close();
             throw new IOException(
                     "%s should have %d bytes according to the backup manifest, but has a different length"
@@ -553,12 +553,13 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Opens an iterator over the frames of a segment copy. */
-    public FrameWalk walk(SegmentCopy copy, SegmentId segment) throws IOException {
+    public FrameWalk walkFrames(SegmentCopy copy, SegmentId segment) throws IOException {
         return FrameWalk.upTo(new ValidFrameFinder(segment, open(copy)), copy.lengthBytes());
     }
 
-    /** Like {@link #walk}, but reports a truncation as a corrupt range. */
-    public FrameWalk walkRemains(SegmentCopy copy, SegmentId segment) throws IOException {
+    /** Like {@link #walkFrames}, but reports a truncation as a corrupt range. */
+    public FrameWalk walkFramesAllowingTruncation(SegmentCopy copy, SegmentId segment)
+            throws IOException {
         return FrameWalk.upTo(
                 new ValidFrameFinder(segment, device.openForReading(copy.file())),
                 copy.lengthBytes());
@@ -594,7 +595,7 @@ public final class BackupTarget implements AutoCloseable {
         return device;
     }
 
-    public String text(String path) throws IOException {
+    public String readText(String path) throws IOException {
         return new String(AtomicFile.read(device, path), StandardCharsets.UTF_8);
     }
 

@@ -65,7 +65,7 @@ public final class BackupTargetLocation implements Closeable {
         if (isNew()) {
             return false;
         }
-        try (BackupTarget target = view()) {
+        try (BackupTarget target = openUnlocked()) {
             return !target.ids().isEmpty();
         }
     }
@@ -76,20 +76,20 @@ public final class BackupTargetLocation implements Closeable {
     }
 
     /** Returns true if the target has a base, which deltas continue. */
-    public boolean isContinuous() throws IOException {
-        try (BackupTarget target = view()) {
+    public boolean hasContinuousBackup() throws IOException {
+        try (BackupTarget target = openUnlocked()) {
             return !target.baseIds().isEmpty();
         }
     }
 
     /** Opens the target, which may be new, without locking it. */
-    public BackupTarget view() throws IOException {
+    public BackupTarget openUnlocked() throws IOException {
         Device device = device();
         BackupTarget.requireNoUnrelatedFiles(device);
         return new BackupTarget(device);
     }
 
-    public DeltaLog log() {
+    public DeltaLog deltaLog() {
         return new DeltaLog(objects);
     }
 

@@ -39,7 +39,7 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
     }
 
     /** Creates a writer that continues all segments of a base. */
-    public static BackupWriter continuing(BackupTarget target, BackupManifest base, long nowMillis)
+    public static BackupWriter resumeFrom(BackupTarget target, BackupManifest base, long nowMillis)
             throws IOException {
         BackupWriter writer =
                 new BackupWriter(target, base.store(), nowMillis, BackupListener.NONE);
@@ -53,7 +53,7 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
      * Takes the last events of the reused base from its checkpoint. The search for the last event
      * of an idle partition could otherwise read the whole base.
      */
-    public void takeLastEventsFrom(BackupPositions base) {
+    public void copyLastEventsFrom(BackupPositions base) {
         Map<Integer, LastEvent> known = new HashMap<>();
         for (int id = 0; id < store.partitionCount(); id++) {
             LastEvent last = base.lastEventOf(id);
@@ -76,7 +76,7 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
     }
 
     @Override
-    public long endOf(int partitionId) {
+    public long endSequenceOf(int partitionId) {
         return bucketOf(partitionId).endOf(partitionId);
     }
 
@@ -88,7 +88,8 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
     }
 
     @Override
-    public void add(int partitionId, List<EventBackup.Event> transaction, long[] timestampsNanos)
+    public void addTransaction(
+            int partitionId, List<EventBackup.Event> transaction, long[] timestampsNanos)
             throws IOException {
         bucketOf(partitionId).add(partitionId, transaction, timestampsNanos);
         if (lastEvents != null) {
@@ -97,13 +98,14 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
     }
 
     @Override
-    public void addGone(int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
+    public void addExpiredRange(
+            int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
             throws IOException {
         bucketOf(partitionId).addGone(partitionId, endSequence, lastVersions);
     }
 
     @Override
-    public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions)
+    public void addLostRange(int partitionId, long endSequence, List<LostEntries.Versions> versions)
             throws IOException {
         bucketOf(partitionId).addLost(partitionId, endSequence, versions);
     }
@@ -141,7 +143,7 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
         }
         List<PartitionEnd> partitions = new ArrayList<>();
         for (int partitionId = 0; partitionId < store.partitionCount(); partitionId++) {
-            long end = endOf(partitionId);
+            long end = endSequenceOf(partitionId);
             if (end > 0) {
                 partitions.add(new PartitionEnd(partitionId, end, end - 1));
             }
@@ -150,7 +152,7 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
                 BackupManifest.of(
                         id, meta, clock.instant().toString(), isOfOneInstant, copies, partitions);
         return new Backup.Result(
-                lagging.isEmpty() ? manifest : manifest.asLagging(),
+                lagging.isEmpty() ? manifest : manifest.withLaggingPartitions(),
                 copiedFiles,
                 copiedBytes,
                 /* omittedEntries= */ 0);

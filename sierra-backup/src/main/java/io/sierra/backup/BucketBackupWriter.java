@@ -135,7 +135,7 @@ final class BucketBackupWriter implements AutoCloseable {
     /** Finds each partition's end position. */
     private void readEnd(List<SegmentCopy> earlier) throws IOException {
         int first = earlier.size() - 1;
-        while (first > 0 && !earlier.get(first).damages().isEmpty()) {
+        while (first > 0 && !earlier.get(first).corruptions().isEmpty()) {
             first--;
         }
         for (SegmentCopy copy : earlier.subList(first, earlier.size())) {
@@ -150,14 +150,17 @@ final class BucketBackupWriter implements AutoCloseable {
      * that have lost their last entries continue at their ends in the manifest.
      */
     void sealIfCorrupt(BackupPositions ends) throws IOException {
-        if (copies.isEmpty() || copies.getLast().damages().isEmpty()) {
+        if (copies.isEmpty() || copies.getLast().corruptions().isEmpty()) {
             return;
         }
         for (int id : store.partitioning().partitionsOf(bucketId)) {
-            long lost = ends.endOf(id) - endOf(id);
+            long lost = ends.endSequenceOf(id) - endOf(id);
             if (lost > 0) {
                 advancePosition(
-                        id, salts.next(), positionOf(id).lastLogIndex() + lost, ends.endOf(id));
+                        id,
+                        salts.next(),
+                        positionOf(id).lastLogIndex() + lost,
+                        ends.endSequenceOf(id));
             }
         }
         long dataEnd = fileOffset;
@@ -169,13 +172,16 @@ final class BucketBackupWriter implements AutoCloseable {
     private void read(SegmentCopy copy, boolean isLast) throws IOException {
         Map<Integer, LastEvent> found = new HashMap<>();
         SegmentId id = segment(copy.segmentNumber());
-        boolean isIntact = copy.damages().isEmpty();
-        try (FrameWalk frames = isIntact ? target.walk(copy, id) : target.walkRemains(copy, id)) {
+        boolean isIntact = copy.corruptions().isEmpty();
+        try (FrameWalk frames =
+                isIntact
+                        ? target.walkFrames(copy, id)
+                        : target.walkFramesAllowingTruncation(copy, id)) {
             while (isIntact ? frames.next() : frames.nextValid()) {
-                CorruptRange damage = frames.damage();
-                if (damage != null) {
+                CorruptRange corruption = frames.corruptRange();
+                if (corruption != null) {
                     throw new CorruptBackupTargetException(
-                            damage.problem()
+                            corruption.problem()
                                     + ": the backup target is corrupt: run a backup that verifies"
                                     + " checksums");
                 }
@@ -204,7 +210,8 @@ final class BucketBackupWriter implements AutoCloseable {
     void salvageLastEvents(List<SegmentCopy> replaced) throws IOException {
         for (SegmentCopy copy : replaced) {
             if (target.device().exists(copy.file())) {
-                try (FrameWalk frames = target.walkRemains(copy, segment(copy.segmentNumber()))) {
+                try (FrameWalk frames =
+                        target.walkFramesAllowingTruncation(copy, segment(copy.segmentNumber()))) {
                     while (frames.nextValid()) {
                         if (frames.frame().kind().hasEvents()) {
                             lastEvents.put(
@@ -240,7 +247,7 @@ final class BucketBackupWriter implements AutoCloseable {
     }
 
     private Position positionOf(int partitionId) {
-        return positions.getOrDefault(partitionId, Position.none(partitionId));
+        return positions.getOrDefault(partitionId, Position.empty(partitionId));
     }
 
     /** Returns the sequence after the partition's last event in this backup. */
@@ -310,7 +317,7 @@ final class BucketBackupWriter implements AutoCloseable {
                 partitionId, digest, entry.logIndex(), before.nextSequence() + transaction.size());
         fileOffset += length;
         eventCount += events.size();
-        listener.read(length);
+        listener.onBytesRead(length);
     }
 
     /** Appends a GONE frame for the partition's expired events up to {@code endSequence}. */
@@ -352,10 +359,10 @@ final class BucketBackupWriter implements AutoCloseable {
         prepareFrame(length);
         FrameStamp stamp = new FrameStamp(segment, fileOffset, fileOffset, before.nextSequence());
         if (kind == FrameKind.GONE) {
-            encoder.encodeHole(FrameKind.GONE, batch, stamp, run, length);
+            encoder.encodeGapMarker(FrameKind.GONE, batch, stamp, run, length);
         } else {
             recordLossInHeader(run);
-            encoder.encodeHole(FrameKind.LOST, batch, stamp, run, length);
+            encoder.encodeGapMarker(FrameKind.LOST, batch, stamp, run, length);
         }
         advancePosition(partitionId, run.digest(), logIndex, endSequence);
         fileOffset += length;
@@ -373,9 +380,9 @@ final class BucketBackupWriter implements AutoCloseable {
         DeviceFile open = Objects.requireNonNull(file);
         SegmentHeader header = SegmentHeader.read(open, segment);
         SegmentHeader changed =
-                SequenceJump.isMarked(lost.firstSequence(), lost.endSequence(), lost.versions())
-                        ? header.withJumps(lost.numbers())
-                        : header.withLossAcceptedAt(createdAtNanos, lost.numbers());
+                SequenceJump.isJumpMarker(lost.firstSequence(), lost.endSequence(), lost.versions())
+                        ? header.withSkippedSequences(lost.lostCount())
+                        : header.withLossAcceptedAt(createdAtNanos, lost.lostCount());
         open.write(changed.encode(), 0);
     }
 
@@ -384,8 +391,8 @@ final class BucketBackupWriter implements AutoCloseable {
         if (file == null) {
             open();
         }
-        if (fileOffset + lengthBytes + FrameEncoder.lengthOfEmpty() > store.segmentSizeBytes()
-                || eventCount >= SegmentSizeThresholds.DEFAULT.segmentEvents()
+        if (fileOffset + lengthBytes + FrameEncoder.lengthOfEmptyFrame() > store.segmentSizeBytes()
+                || eventCount >= SegmentSizeThresholds.DEFAULT.maxEventsPerSegment()
                 || hasTooManyTombstones()) {
             rollSegment();
         }
@@ -413,11 +420,15 @@ final class BucketBackupWriter implements AutoCloseable {
                             first.event().payload());
             if (tombstone != null) {
                 if (coversTrimmed) {
-                    tombstone = TombstonePayload.asRequested(tombstone, first.event().payload());
+                    tombstone =
+                            TombstonePayload.extendToRequestedRange(
+                                    tombstone, first.event().payload());
                 }
                 tombstones.add(tombstone);
                 coveredRanges.addAll(
-                        tombstone.byStream().isEmpty() ? List.of(tombstone) : tombstone.byStream());
+                        tombstone.splitByStream().isEmpty()
+                                ? List.of(tombstone)
+                                : tombstone.splitByStream());
                 hasExpiries |= tombstone.expiry() != null;
             }
         }
@@ -435,7 +446,7 @@ final class BucketBackupWriter implements AutoCloseable {
                 };
         for (int i = copies.size() - 1; i >= 0 && !coveredRanges.isEmpty(); i--) {
             SegmentCopy copy = copies.get(i);
-            if (!copy.damages().isEmpty()) {
+            if (!copy.corruptions().isEmpty()) {
                 continue; // the server applies the tombstones after a repair
             }
             long[] starts = firstSequencesOf(copy);
@@ -452,20 +463,20 @@ final class BucketBackupWriter implements AutoCloseable {
             }
             SegmentId id = segment(copy.segmentNumber());
             SegmentEraser eraser =
-                    new SegmentEraser(id, tombstones::erase, /* isObsolete= */ _ -> false);
+                    new SegmentEraser(id, tombstones::isErased, /* isObsolete= */ _ -> false);
             if (hasExpiries) {
                 collectExpiredVersions(copy, highest);
-                eraser.expiring(
-                        tombstones::expire,
+                eraser.withExpiry(
+                        tombstones::isExpired,
                         new GoneFramePlanner(
                                         _ -> true,
                                         (high, low, version) ->
                                                 version
                                                         >= highest.getOrDefault(
                                                                 new StreamKey(high, low), version))
-                                .offHeap());
+                                .useOffHeapMemory());
             }
-            if (eraser.isNeeded(target.open(copy), copy.lengthBytes())) {
+            if (eraser.needsRewrite(target.open(copy), copy.lengthBytes())) {
                 copies.set(
                         i,
                         compact(
@@ -485,7 +496,7 @@ final class BucketBackupWriter implements AutoCloseable {
             return true;
         }
         if (target.isRestore()) {
-            return target.preview().mayHoldStreamsOf(segment(copy.segmentNumber()), ranges);
+            return target.preview().mayContainStreamsOf(segment(copy.segmentNumber()), ranges);
         }
         Optional<SegmentStreamHashSet> filter = SegmentStreamHashSet.load(target.device(), copy);
         if (filter.isEmpty()) {
@@ -518,11 +529,11 @@ final class BucketBackupWriter implements AutoCloseable {
     /** Updates each stream's highest expired version, the only one that GONE frames must record. */
     private void collectExpiredVersions(SegmentCopy copy, Map<StreamKey, Long> highest)
             throws IOException {
-        try (FrameWalk frames = target.walk(copy, segment(copy.segmentNumber()))) {
+        try (FrameWalk frames = target.walkFrames(copy, segment(copy.segmentNumber()))) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
                 if (frame.kind() == FrameKind.GONE) {
-                    frame.lostVersions()
+                    frame.lostStreamVersions()
                             .forEach(named ->
                                     highest.merge(
                                             new StreamKey(named.keyHigh(), named.keyLow()),
@@ -530,7 +541,7 @@ final class BucketBackupWriter implements AutoCloseable {
                                             Math::max));
                 }
                 while (frame.kind().hasEvents() && frame.nextEvent()) {
-                    if (tombstones.expire(frame)) {
+                    if (tombstones.isExpired(frame)) {
                         highest.merge(
                                 StreamKey.of(frame.streamId(), frame.partitionId()),
                                 frame.streamVersion(),
@@ -552,8 +563,7 @@ final class BucketBackupWriter implements AutoCloseable {
                 target.device(),
                 temporaryPath());
         String identity =
-                BackupSnapshotPosition.identity(
-                        id, createdAtNanos, LogEnd.of(copy.lengthBytes(), List.of()));
+                BackupCut.identity(id, createdAtNanos, LogEnd.of(copy.lengthBytes(), List.of()));
         String plain = Backup.pathOf(target, id, identity);
         String name = packs ? plain.replace(".evts", BackupTarget.PACKED_SUFFIX) : plain;
         return publish(id, name, copy.lengthBytes());
@@ -572,7 +582,7 @@ final class BucketBackupWriter implements AutoCloseable {
                     id.dataFile(),
                     lengthBytes,
                     /* sha256= */ "",
-                    /* damages= */ List.of());
+                    /* corruptions= */ List.of());
         }
         String sha256;
         try (DeviceFile written = device.openForReading(temporaryPath())) {
@@ -586,9 +596,10 @@ final class BucketBackupWriter implements AutoCloseable {
                         name,
                         lengthBytes,
                         sha256,
-                        /* damages= */ List.of());
+                        /* corruptions= */ List.of());
         // A device recognizes a packed file only by its final name.
-        DeviceFile unpacked = PackedSegmentFile.of(device.openForReading(temporaryPath()));
+        DeviceFile unpacked =
+                PackedSegmentFile.wrapIfPacked(device.openForReading(temporaryPath()));
         SegmentStreamHashSet.build(id, unpacked, lengthBytes, TombstoneSet.NONE)
                 .ifPresent(filter -> filter.save(device, copy));
         device.rename(temporaryPath(), name);
@@ -638,7 +649,7 @@ final class BucketBackupWriter implements AutoCloseable {
 
     /** Returns true if the segment must end, so that the tombstones can be applied and freed. */
     private boolean hasTooManyTombstones() {
-        return tombstones.count() > target.maxTombstones() / store.bucketCount();
+        return tombstones.inMemoryCount() > target.maxTombstones() / store.bucketCount();
     }
 
     /** A store that trims its streams may have had less disk space than its deltas take. */
@@ -711,10 +722,7 @@ final class BucketBackupWriter implements AutoCloseable {
         }
         LogEnd end = LogEnd.of(fileOffset, positions.values());
         String name =
-                Backup.pathOf(
-                        target,
-                        segment,
-                        BackupSnapshotPosition.identity(segment, createdAtNanos, end));
+                Backup.pathOf(target, segment, BackupCut.identity(segment, createdAtNanos, end));
         copies.add(publish(segment, name, fileOffset));
     }
 

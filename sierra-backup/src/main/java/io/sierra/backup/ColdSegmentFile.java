@@ -85,7 +85,7 @@ final class ColdSegmentFile extends ForwardingFile {
     }
 
     @Override
-    public DeviceFile stored() {
-        return new ColdSegmentFile(file.stored(), link);
+    public DeviceFile physicalFile() {
+        return new ColdSegmentFile(file.physicalFile(), link);
     }
 }

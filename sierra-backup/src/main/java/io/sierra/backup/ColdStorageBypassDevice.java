@@ -52,7 +52,7 @@ public final class ColdStorageBypassDevice extends PathRemappingDevice {
         this.target = target;
         this.reusable = reusable;
         if (!oldestFirst.isEmpty() && target.device().exists(PATH)) {
-            target.text(PATH).lines().forEach(pairs::add);
+            target.readText(PATH).lines().forEach(pairs::add);
             oldestFirst.getLast().segments().forEach(copy -> copies.put(pathOf(copy), copy));
         }
     }
@@ -70,19 +70,19 @@ public final class ColdStorageBypassDevice extends PathRemappingDevice {
         return copy != null
                         && link.isPresent()
                         && pairs.contains(pair(link.get(), copy))
-                        && reusable.contains(copy)
+                        && reusable.isReusable(copy)
                 ? target.open(copy)
                 : super.openForReading(path);
     }
 
     /** Records the copies whose links did not change during the backup. */
-    public void record(BackupManifest backup) throws IOException {
+    public void recordColdCopies(BackupManifest backup) throws IOException {
         Set<String> current = new TreeSet<>();
         for (SegmentCopy copy : backup.segments()) {
             Optional<String> link = linkTarget(pathOf(copy)).filter(UNIQUE_NAME.asMatchPredicate());
             if (link.isPresent()
                     && link.equals(firstLinks.get(pathOf(copy)))
-                    && copy.damages().isEmpty()) {
+                    && copy.corruptions().isEmpty()) {
                 current.add(pair(link.get(), copy));
             }
         }
@@ -95,7 +95,7 @@ public final class ColdStorageBypassDevice extends PathRemappingDevice {
     }
 
     private String pathOf(SegmentCopy copy) {
-        return store.segment(copy.bucketId(), copy.segmentNumber()).dataFile();
+        return store.segmentId(copy.bucketId(), copy.segmentNumber()).dataFile();
     }
 
     private static String pair(String link, SegmentCopy copy) {

@@ -22,7 +22,7 @@ public sealed interface CommitKnowledge {
     record UnconfirmedNode(String reason) implements CommitKnowledge {}
 
     /** Returns a sequence below which all events of a partition are committed. */
-    default long confirmedEnd(int partitionId) {
+    default long committedEnd(int partitionId) {
         return this instanceof CurrentNode(List<Long> ends) ? ends.get(partitionId) : 0;
     }
 }

@@ -21,7 +21,7 @@ public final class DeltaChain {
 
     /** Starts at a base, and passes the base's checkpoint to the sink. */
     public DeltaChain(DeltaLog log, String baseId, BackupEventSink sink) throws IOException {
-        DeltaLog.Stored entry = log.read(BackupId.deltaOf(baseId));
+        DeltaLog.Stored entry = log.read(BackupId.deltaNumberOf(baseId));
         entry.delta().requireBase(baseId);
         var _ = log.replay(entry, sink);
         this.log = log;
@@ -46,7 +46,7 @@ public final class DeltaChain {
                     return;
                 }
                 if (entry.delta().continuesChain()) {
-                    log.requireLink(last, entry.delta());
+                    log.requireSuccessor(last, entry.delta());
                     long bytes = log.replay(entry, sink);
                     advance(entry.delta(), bytes);
                     bytesRead.accept(bytes);
@@ -76,11 +76,11 @@ public final class DeltaChain {
                         && nowMillis - firstUnfoldedMillis >= TimeUnit.DAYS.toMillis(1));
     }
 
-    public DeltaHeader last() {
+    public DeltaHeader lastDelta() {
         return last;
     }
 
-    public DeltaHeader checkpoint() {
+    public DeltaHeader lastCheckpoint() {
         return checkpoint;
     }
 

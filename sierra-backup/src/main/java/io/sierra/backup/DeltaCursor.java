@@ -59,14 +59,14 @@ public final class DeltaCursor implements AutoCloseable {
         }
     }
 
-    /** Makes {@link #salvageChain} stop after a time. */
+    /** Makes {@link #replayIntactDeltas} stop after a time. */
     DeltaCursor until(long millis) {
         untilMillis = millis;
         return this;
     }
 
     /** Replays the chain's intact entries before a number, and reports the other entries. */
-    public void salvageChain(long end, BackupEventSink sink, Consumer<String> problems)
+    public void replayIntactDeltas(long end, BackupEventSink sink, Consumer<String> problems)
             throws IOException {
         boolean isFenced = false;
         while (next < end) {

@@ -69,7 +69,7 @@ public record DeltaHeader(
      */
     private static final int LAGGING_FLAG = 0x20;
 
-    public static DeltaHeader fence(long number, long millis, UUID history) {
+    public static DeltaHeader newFence(long number, long millis, UUID history) {
         return new DeltaHeader(
                 newId(),
                 /* previousId= */ 0,
@@ -89,7 +89,7 @@ public record DeltaHeader(
         return new DeltaHeader(
                 /* id= */ 0,
                 /* previousId= */ 0,
-                BackupId.deltaOf(base.id()),
+                BackupId.deltaNumberOf(base.id()),
                 Kind.CHECKPOINT,
                 BackupId.millisOf(base.id()),
                 base.storeId(),
@@ -128,7 +128,7 @@ public record DeltaHeader(
                         base.bucketCount(),
                         segmentSizeBytes,
                         Set.of())
-                .with(features);
+                .withFeatures(features);
     }
 
     ByteBuffer encode() {

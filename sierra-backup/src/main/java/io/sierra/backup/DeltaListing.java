@@ -16,7 +16,7 @@ public record DeltaListing(long first, long end, DeltaLog.Summary objects) {
     }
 
     /** Returns the number of the first delta after a base that needs a verification. */
-    public long firstUnverified(DeltaLog log, long baseNumber) throws IOException {
+    public long firstUnverifiedNumber(DeltaLog log, long baseNumber) throws IOException {
         boolean isUnchanged = first == baseNumber && equals(of(log, first, end));
         return isUnchanged ? Math.max(baseNumber + 1, end) : baseNumber + 1;
     }

@@ -40,16 +40,16 @@ public final class DeltaLog {
     public record Summary(long bytes, long hash) {}
 
     private final ObjectStore objects;
-    private final boolean isReadErrorDamage;
+    private final boolean isReadErrorCorruption;
     private boolean isExclusionTested;
 
     public DeltaLog(ObjectStore objects) {
-        this(objects, /* isReadErrorDamage= */ false);
+        this(objects, /* isReadErrorCorruption= */ false);
     }
 
-    private DeltaLog(ObjectStore objects, boolean isReadErrorDamage) {
+    private DeltaLog(ObjectStore objects, boolean isReadErrorCorruption) {
         this.objects = objects;
-        this.isReadErrorDamage = isReadErrorDamage;
+        this.isReadErrorCorruption = isReadErrorCorruption;
     }
 
     /**
@@ -69,7 +69,7 @@ public final class DeltaLog {
     }
 
     /** Returns false if another attempt has taken the entry's number. */
-    public boolean create(DeltaHeader delta, ByteBuffer records) throws IOException {
+    public boolean tryCreate(DeltaHeader delta, ByteBuffer records) throws IOException {
         String key = key(delta.number());
         byte[] contents = ObjectChecksum.append(key, delta.encode(), records);
         if (!objects.create(key, contents)) {
@@ -122,9 +122,9 @@ public final class DeltaLog {
     }
 
     /** Returns the last intact entry after a number that matches a filter. */
-    public Optional<DeltaHeader> newestAfter(long after, Predicate<DeltaHeader> filter)
+    public Optional<DeltaHeader> findNewestAfter(long after, Predicate<DeltaHeader> filter)
             throws IOException {
-        for (long number = lastNumberFrom(after); number > after; number--) {
+        for (long number = findLastNumber(after); number > after; number--) {
             Optional<DeltaHeader> delta = headerIfIntact(number).filter(filter);
             if (delta.isPresent()) {
                 return delta;
@@ -141,7 +141,7 @@ public final class DeltaLog {
      * @param witnessMillis the current time by a third clock, which must confirm that the wrong
      *     clock is not the target's
      */
-    public long plausibleTime(
+    public long nextTimestampMillis(
             long millis,
             long previousMillis,
             long witnessMillis,
@@ -162,7 +162,7 @@ public final class DeltaLog {
         if (millis - now <= MAX_SKEW_MILLIS) {
             return millis;
         }
-        listener.incomplete(
+        listener.onIncomplete(
                 "the local clock is in the future by %,d hours, compared with the clock of %s, so the recovery point gets the target's time: correct the wrong clock"
                         .formatted(
                                 Math.round((double) (millis - now) / MAX_SKEW_MILLIS),
@@ -172,13 +172,13 @@ public final class DeltaLog {
 
     private ByteBuffer readObject(String key) throws IOException {
         try {
-            return ObjectChecksum.verified(key, objects.read(key), objects.describe(key));
+            return ObjectChecksum.verifyAndStrip(key, objects.read(key), objects.describe(key));
         } catch (NoSuchFileException _) {
             throw new CorruptBackupTargetException(objects.describe(key) + " is missing");
         } catch (CorruptBackupTargetException | AccessDeniedException e) {
             throw e;
         } catch (IOException e) {
-            throw isReadErrorDamage
+            throw isReadErrorCorruption
                     ? new CorruptBackupTargetException(
                             objects.describe(key) + " is unreadable: " + e.getMessage())
                     : e;
@@ -200,7 +200,7 @@ public final class DeltaLog {
         return bytes;
     }
 
-    public void requireLink(DeltaHeader previous, DeltaHeader next)
+    public void requireSuccessor(DeltaHeader previous, DeltaHeader next)
             throws CorruptBackupTargetException {
         if (next.previousId() != previous.id() && previous.id() != 0) {
             throw new CorruptBackupTargetException(
@@ -212,7 +212,7 @@ public final class DeltaLog {
     /** Throws if the log ends with the start of another chain than that of the newest base. */
     void requireNoChainAfter(long baseNumber) throws IOException {
         Optional<DeltaHeader> start =
-                newestAfter(baseNumber, delta -> delta.kind() != DeltaHeader.Kind.FENCE)
+                findNewestAfter(baseNumber, delta -> delta.kind() != DeltaHeader.Kind.FENCE)
                         .filter(delta -> !delta.continuesChain());
         if (start.isPresent()) {
             throw new CorruptBackupTargetException(
@@ -227,7 +227,7 @@ public final class DeltaLog {
     }
 
     /** Returns the number of the last entry, but at least {@code number}. */
-    public long lastNumberFrom(long number) throws IOException {
+    public long findLastNumber(long number) throws IOException {
         return Math.max(number, search(number, /* findsLast= */ true));
     }
 
@@ -249,7 +249,7 @@ public final class DeltaLog {
     }
 
     /** Returns when an entry was written, by the target's clock. */
-    public long storedMillis(DeltaHeader delta) throws IOException {
+    public long writeTimeMillis(DeltaHeader delta) throws IOException {
         return objects.stat(key(delta.number()))
                 .map(entry -> entry.modified().toEpochMilli())
                 .orElse(0L);

@@ -31,27 +31,27 @@ public final class DeltaRecordCodec implements BackupEventSink {
 
     private ByteBuffer out = ByteBuffer.allocate(0);
 
-    public int size() {
+    public int sizeBytes() {
         return out.position();
     }
 
     /** Removes all records. The result is valid until the next record is added. */
     public ByteBuffer drain() {
-        ByteBuffer records = out.slice(0, size());
+        ByteBuffer records = out.slice(0, sizeBytes());
         out.clear();
         return records;
     }
 
     private void begin(byte type, int partitionId, long sequence, long maxBytes) {
-        int needed = Math.toIntExact(size() + FIXED_BYTES + maxBytes);
+        int needed = Math.toIntExact(sizeBytes() + FIXED_BYTES + maxBytes);
         if (needed > out.capacity()) {
-            out = ByteBuffer.allocate(Math.max(needed, 2 * size())).put(out.flip());
+            out = ByteBuffer.allocate(Math.max(needed, 2 * sizeBytes())).put(out.flip());
         }
         out.put(type).putChar((char) partitionId).putLong(sequence);
     }
 
     @Override
-    public void add(int partitionId, List<Event> transaction, long[] timestampsNanos) {
+    public void addTransaction(int partitionId, List<Event> transaction, long[] timestampsNanos) {
         putEvents(TRANSACTION, partitionId, transaction, timestampsNanos);
     }
 
@@ -85,7 +85,7 @@ public final class DeltaRecordCodec implements BackupEventSink {
     }
 
     @Override
-    public void addGone(
+    public void addExpiredRange(
             int partitionId, long endSequence, List<LostEntries.Versions> lastVersions) {
         begin(GONE, partitionId, endSequence, (long) FIXED_BYTES * lastVersions.size());
         out.putInt(lastVersions.size());
@@ -95,7 +95,8 @@ public final class DeltaRecordCodec implements BackupEventSink {
     }
 
     @Override
-    public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions) {
+    public void addLostRange(
+            int partitionId, long endSequence, List<LostEntries.Versions> versions) {
         begin(LOST, partitionId, endSequence, (long) FIXED_BYTES * versions.size());
         out.putInt(versions.size());
         for (LostEntries.Versions lost : versions) {
@@ -123,8 +124,8 @@ public final class DeltaRecordCodec implements BackupEventSink {
             switch (type) {
                 case TRANSACTION, LATER_TOMBSTONE ->
                         replayEvents(in, type, partitionId, sequence, sink);
-                case GONE -> sink.addGone(partitionId, sequence, versions(in, type));
-                case LOST -> sink.addLost(partitionId, sequence, versions(in, type));
+                case GONE -> sink.addExpiredRange(partitionId, sequence, versions(in, type));
+                case LOST -> sink.addLostRange(partitionId, sequence, versions(in, type));
                 case LAST_EVENT ->
                         sink.recordLastEvent(
                                 partitionId,
@@ -149,13 +150,13 @@ public final class DeltaRecordCodec implements BackupEventSink {
             nanos[i] = in.getLong();
             NewEvent event =
                     new NewEvent(
-                            StreamId.ofUtf8(bytes(in, Byte.toUnsignedInt(in.get()))),
-                            bytes(in, Byte.toUnsignedInt(in.get())),
+                            StreamId.ofUtf8(readBytes(in, Byte.toUnsignedInt(in.get()))),
+                            readBytes(in, Byte.toUnsignedInt(in.get())),
                             id,
                             ExpectedVersion.any(),
                             TimeUnit.NANOSECONDS.toMillis(nanos[i]),
-                            bytes(in, in.getInt()),
-                            bytes(in, in.getInt()));
+                            readBytes(in, in.getInt()),
+                            readBytes(in, in.getInt()));
             events.add(
                     new Event(
                             event,
@@ -167,7 +168,7 @@ public final class DeltaRecordCodec implements BackupEventSink {
                             in.get() != 0));
         }
         if (type == TRANSACTION) {
-            sink.add(partitionId, events, nanos);
+            sink.addTransaction(partitionId, events, nanos);
         } else {
             sink.recordTombstone(partitionId, events.getFirst());
         }
@@ -186,7 +187,7 @@ public final class DeltaRecordCodec implements BackupEventSink {
         return versions;
     }
 
-    public static byte[] bytes(ByteBuffer in, int length) {
+    public static byte[] readBytes(ByteBuffer in, int length) {
         byte[] bytes = new byte[length];
         in.get(bytes);
         return bytes;

@@ -41,7 +41,8 @@ public record DeltasSinceRestore(long events, boolean mayErase) {
         boolean mayErase;
 
         @Override
-        public void add(int partitionId, List<EventBackup.Event> transaction, long[] nanos) {
+        public void addTransaction(
+                int partitionId, List<EventBackup.Event> transaction, long[] nanos) {
             events += transaction.size();
             recordTombstone(partitionId, transaction.getFirst());
         }

@@ -110,23 +110,24 @@ public final class EventBackup {
          *
          * @return null if the source does not support expiry
          */
-        default @Nullable ExpiredRange gone(int partitionId, long first, long end)
+        default @Nullable ExpiredRange expiredRange(int partitionId, long first, long end)
                 throws IOException {
             return null;
         }
 
         /** Returns the accepted loss or the jump that includes a sequence, or null. */
-        default @Nullable LostEventRange lost(int partitionId, long sequence) throws IOException {
+        default @Nullable LostEventRange lostRange(int partitionId, long sequence)
+                throws IOException {
             return null;
         }
 
         /** Returns the part of a continuous backup from which the store was restored, if known. */
-        default Optional<RestoreOrigin.Chain> origin() {
+        default Optional<RestoreOrigin.Chain> restoreOrigin() {
             return Optional.empty();
         }
 
         /** Identifies the last accepted loss, as of the last cut. */
-        default Optional<UUID> lossId() {
+        default Optional<UUID> lastAcceptedLossId() {
             return Optional.empty();
         }
 
@@ -135,12 +136,12 @@ public final class EventBackup {
                 throws IOException {}
 
         /** Returns a new snapshot of all events acknowledged so far, or null if unsupported. */
-        default @Nullable Cut cutAgain() throws IOException {
+        default @Nullable Cut takeNewCut() throws IOException {
             return null;
         }
 
         /** Returns the current time by the server's clock, if known. */
-        default OptionalLong serverMillis() {
+        default OptionalLong serverTimeMillis() {
             return OptionalLong.empty();
         }
     }
@@ -181,7 +182,7 @@ public final class EventBackup {
      * @throws IOException if the store has diverged or the target cannot be written; existing
      *     backups are unchanged
      */
-    public static Backup.Result make(
+    public static Backup.Result create(
             StoreMetadata store,
             Cut first,
             Source source,
@@ -195,13 +196,13 @@ public final class EventBackup {
                             + " holds a continuous backup: run the backup again with 'sierradb"
                             + " backup --address'");
         }
-        BackupManifest previous = previous(target);
-        StoreMetadata layout = inLayoutOf(previous, store, store.storeId());
+        BackupManifest previous = newestIntactBackup(target);
+        StoreMetadata layout = metadataWithLayoutOf(previous, store, store.storeId());
         EventBackup copier = new EventBackup(layout, source, target, listener, clock);
         try {
             return copier.writeBackup(previous, /* rereads= */ false, first);
         } catch (LostEventsInBackupException e) {
-            listener.warning(String.valueOf(e.getMessage()));
+            listener.onWarning(String.valueOf(e.getMessage()));
             copier.lagging.clear();
             return copier.writeBackup(previous, /* rereads= */ true, first);
         }
@@ -210,28 +211,33 @@ public final class EventBackup {
     private Backup.Result writeBackup(@Nullable BackupManifest previous, boolean rereads, Cut first)
             throws IOException {
         Instant start = clock.instant();
-        Optional<UUID> loss = source.lossId();
+        Optional<UUID> loss = source.lastAcceptedLossId();
         DeltaRecordCodec erasures = new DeltaRecordCodec();
         laterErasures = erasures;
         try (BackupWriter writer = new BackupWriter(target, store, clock.millis(), listener)) {
-            Cut cut = copyAfter(previous, rereads, first, writer);
+            Cut cut = copyIncrementally(previous, rereads, first, writer);
             String id = target.nextId(start);
             Backup.Result result =
-                    writer.finish(id, requiredSettings(), clock, cut.isOfOneInstant(), lagging());
-            if (rereads || UndoneErasureTracker.isUnchecked(target)) {
+                    writer.finish(
+                            id,
+                            requiredStoreMetadata(),
+                            clock,
+                            cut.isOfOneInstant(),
+                            laggingPartitions());
+            if (rereads || UndoneErasureTracker.needsRecheck(target)) {
                 UndoneErasureTracker.recordAndReport(
-                        target, result.manifest(), store.storeId(), lagging(), listener);
+                        target, result.manifest(), store.storeId(), laggingPartitions(), listener);
             }
-            target.markLagging(id, lagging());
+            target.markLagging(id, laggingPartitions());
             LaggingPartitionErasureFile.write(target.device(), id, erasures.drain());
-            target.write(result.manifest());
-            target.markLoss(loss, id);
+            target.writeManifest(result.manifest());
+            target.markFirstBackupAfterLoss(loss, id);
             return result;
         }
     }
 
     /** Nodes differ in their layout. Segments only grow, because any transaction must fit. */
-    public static StoreMetadata inLayoutOf(
+    public static StoreMetadata metadataWithLayoutOf(
             @Nullable BackupManifest previous, StoreMetadata store, UUID storeId) {
         StoreMetadata target = previous == null ? store : previous.store();
         return new StoreMetadata(
@@ -248,12 +254,12 @@ public final class EventBackup {
      *
      * @param rereads true to reuse no file
      */
-    public Cut copyAfter(
+    public Cut copyIncrementally(
             @Nullable BackupManifest previous, boolean rereads, Cut first, BackupWriter writer)
             throws IOException {
         if (previous != null) {
             if (!rereads) {
-                target.requireAfterLoss(source.lossId(), previous.id());
+                target.requireBackupAfterLoss(source.lastAcceptedLossId(), previous.id());
             }
             requiredFeatures.addAll(previous.store().features());
             for (PartitionEnd end : previous.partitions()) {
@@ -275,12 +281,12 @@ public final class EventBackup {
     }
 
     /** Throws if the source has diverged from a backup. Copies nothing. */
-    public void requireContinuation(BackupEventSink.Appender backup) throws IOException {
-        List<Long> ends = Objects.requireNonNull(cutAgain()).ends();
+    public void requireNotDiverged(BackupEventSink.Appender backup) throws IOException {
+        List<Long> ends = Objects.requireNonNull(takeNewCut()).ends();
         for (int id = 0; id < ends.size(); id++) {
-            requireNotShorter(id, ends.get(id), backup.endOf(id));
-            requireOutsideJumps(id, ends.get(id), backup.endOf(id));
-            var _ = copy(id, backup.endOf(id), backup, backup.lastEventOf(id));
+            requireNotShorter(id, ends.get(id), backup.endSequenceOf(id));
+            requireOutsideJumps(id, ends.get(id), backup.endSequenceOf(id));
+            var _ = copy(id, backup.endSequenceOf(id), backup, backup.lastEventOf(id));
         }
     }
 
@@ -291,8 +297,8 @@ public final class EventBackup {
             return;
         }
         try {
-            LostEventRange range = source.lost(partitionId, previousEnd);
-            if (range != null && range.isJump() && range.firstSequence() < previousEnd) {
+            LostEventRange range = source.lostRange(partitionId, previousEnd);
+            if (range != null && range.isSequenceJump() && range.firstSequence() < previousEnd) {
                 throw discardedEventsError(partitionId, range);
             }
         } catch (UnreadablePartitionException _) {
@@ -307,16 +313,16 @@ public final class EventBackup {
     }
 
     /** Returns the store's settings with the features that the copied data requires. */
-    public StoreMetadata requiredSettings() {
+    public StoreMetadata requiredStoreMetadata() {
         StoreMetadata meta = store;
         for (String feature : requiredFeatures) {
-            meta = meta.withAlso(feature);
+            meta = meta.withAddedFeature(feature);
         }
         return meta;
     }
 
-    public @Nullable Cut cutAgain() throws IOException {
-        Cut cut = source.cutAgain();
+    public @Nullable Cut takeNewCut() throws IOException {
+        Cut cut = source.takeNewCut();
         cutMillis = clock.millis() + 1;
         if (cut != null) {
             requiredFeatures.addAll(cut.features());
@@ -324,12 +330,12 @@ public final class EventBackup {
         return cut;
     }
 
-    public Set<Integer> lagging() {
+    public Set<Integer> laggingPartitions() {
         return lagging.keySet();
     }
 
-    /** Returns the time just after the last {@link #cutAgain}, rounded up. */
-    public long cutMillis() {
+    /** Returns the time just after the last {@link #takeNewCut}, rounded up. */
+    public long lastCutTimeMillis() {
         return cutMillis;
     }
 
@@ -345,11 +351,11 @@ public final class EventBackup {
             List<OvertakenPartition> overtaken = new ArrayList<>();
             for (int id = 0; id < store.partitionCount(); id++) {
                 long end = cut.ends().get(id);
-                boolean compares = cuts == 1 && !(skipsUnchanged && end == sink.endOf(id));
+                boolean compares = cuts == 1 && !(skipsUnchanged && end == sink.endSequenceOf(id));
                 copy(id, end, sink, compares ? sink.lastEventOf(id) : null)
                         .ifPresent(overtaken::add);
             }
-            Cut later = overtaken.isEmpty() || cuts == MAX_CUTS ? null : cutAgain();
+            Cut later = overtaken.isEmpty() || cuts == MAX_CUTS ? null : takeNewCut();
             if (later == null) {
                 Cut last = catchUp(cut, overtaken, sink);
                 for (int id : lagging.keySet()) {
@@ -358,9 +364,9 @@ public final class EventBackup {
                     }
                 }
                 lagging.forEach((id, reason) ->
-                        listener.incomplete(
+                        listener.onIncomplete(
                                 "partition %d lags: its events from sequence %d on are not backed up: %s"
-                                        .formatted(id, sink.endOf(id), reason)));
+                                        .formatted(id, sink.endSequenceOf(id), reason)));
                 return last;
             }
 
@@ -374,9 +380,9 @@ public final class EventBackup {
         try {
             source.readTombstones(
                     partitionId,
-                    sink.erasuresEndOf(partitionId),
+                    sink.erasureEndSequenceOf(partitionId),
                     tombstone -> {
-                        if (!Tombstone.isOrderToExpire(tombstone.event())) {
+                        if (!Tombstone.isExpiry(tombstone.event())) {
                             requiredFeatures.add(FormatFeatures.ERASURES);
                             sink.recordTombstone(partitionId, tombstone);
                             laterErasures.recordTombstone(partitionId, tombstone);
@@ -388,11 +394,11 @@ public final class EventBackup {
     }
 
     /** Applies to the lagging partitions the erasures in the deltas after a reused base. */
-    public void keepErasuresAfter(BackupManifest base, BackupWriter writer) throws IOException {
+    public void applyErasuresAfter(BackupManifest base, BackupWriter writer) throws IOException {
         BackupEventSink erasures =
                 new BackupEventSink() {
                     @Override
-                    public void add(int id, List<Event> transaction, long[] nanos)
+                    public void addTransaction(int id, List<Event> transaction, long[] nanos)
                             throws IOException {
                         recordTombstone(id, transaction.getFirst());
                     }
@@ -401,14 +407,14 @@ public final class EventBackup {
                     public void recordTombstone(int id, Event event) throws IOException {
                         if (lagging.containsKey(id)
                                 && Tombstone.isTombstone(id, event.partitionKey(), event.event())
-                                && !Tombstone.isOrderToExpire(event.event())) {
+                                && !Tombstone.isExpiry(event.event())) {
                             requiredFeatures.add(FormatFeatures.ERASURES);
                             writer.recordTombstone(id, event);
                         }
                     }
                 };
         // The erasures of corrupt deltas follow when the partition catches up.
-        new RecoveryPoints(target).scanUnfolded(base.id(), List.of(), erasures, _ -> {});
+        new RecoveryPoints(target).replayUnmergedDeltas(base.id(), List.of(), erasures, _ -> {});
     }
 
     /** Extends each incomplete partition past the snapshot, until no tombstone affects it. */
@@ -426,7 +432,7 @@ public final class EventBackup {
                                     .formatted(id));
                 }
                 // A snapshot right before the read leaves a trim the least time to overtake it.
-                Cut now = cutAgain();
+                Cut now = takeNewCut();
                 ends.set(id, now == null ? next.get().tombstonesEnd : now.ends().get(id));
                 next = copy(id, ends.get(id), sink, /* last= */ null);
             }
@@ -438,9 +444,10 @@ public final class EventBackup {
     }
 
     /** Returns the newest intact backup, on which this one builds, or null if there is none. */
-    public static @Nullable BackupManifest previous(BackupTarget target) throws IOException {
-        return target.contents().readable().stream()
-                .filter(manifest -> manifest.damages().isEmpty())
+    public static @Nullable BackupManifest newestIntactBackup(BackupTarget target)
+            throws IOException {
+        return target.readContents().readable().stream()
+                .filter(manifest -> manifest.corruptions().isEmpty())
                 .max(Comparator.comparing(BackupManifest::id))
                 .orElse(null);
     }
@@ -449,14 +456,14 @@ public final class EventBackup {
     private boolean isReusable(BackupManifest previous, int bucketId) throws IOException {
         SegmentReuseChecker reusable = new SegmentReuseChecker(target, listener);
         for (SegmentCopy copy : previous.segmentsOf(bucketId)) {
-            if (!reusable.contains(copy)) {
+            if (!reusable.isReusable(copy)) {
                 return false;
             }
         }
-        if (MisplacedPartitionFinder.in(target, previous, bucketId).isEmpty()) {
+        if (MisplacedPartitionFinder.find(target, previous, bucketId).isEmpty()) {
             return true;
         }
-        listener.notReused(
+        listener.onFileNotReused(
                 "bucket %d of backup %s has partitions of other buckets"
                         .formatted(bucketId, previous.id()));
         return false;
@@ -469,7 +476,7 @@ public final class EventBackup {
             BackupEventSink.Appender sink,
             BackupEventSink.@Nullable LastEvent last)
             throws IOException {
-        long previousEnd = sink.endOf(partitionId);
+        long previousEnd = sink.endSequenceOf(partitionId);
         requireNotShorter(partitionId, end, previousEnd);
         if (end == 0 || lagging.containsKey(partitionId)) {
             return Optional.empty();
@@ -480,7 +487,7 @@ public final class EventBackup {
             return read(end, last, assembler, gaps);
         } catch (UnreadablePartitionException e) {
             keepReadable(assembler, gaps);
-            if (last != null && sink.endOf(partitionId) == previousEnd) {
+            if (last != null && sink.endSequenceOf(partitionId) == previousEnd) {
                 // Perhaps only the event to compare is unreadable, as in a cold storage outage.
                 return copy(partitionId, end, sink, /* last= */ null);
             }
@@ -502,7 +509,7 @@ public final class EventBackup {
             try { // otherwise a stream would have a hole between its older and newer events
                 var _ =
                         recordLaterTombstones(
-                                assembler, assembler.sink.endOf(assembler.partitionId));
+                                assembler, assembler.sink.endSequenceOf(assembler.partitionId));
             } catch (UnreadablePartitionException _) {
                 // The tombstones follow when the partition catches up.
             }
@@ -516,7 +523,7 @@ public final class EventBackup {
             SequenceGapFiller gaps)
             throws IOException {
         int partitionId = assembler.partitionId;
-        long previousEnd = assembler.sink.endOf(partitionId);
+        long previousEnd = assembler.sink.endSequenceOf(partitionId);
         source.read(
                 partitionId,
                 last == null ? previousEnd : Math.min(previousEnd, last.sequence()),
@@ -629,20 +636,20 @@ public final class EventBackup {
         }
 
         @Override
-        public void onGone(long endSequence, List<LostEntries.Versions> lastVersions)
+        public void onExpiredRange(long endSequence, List<LostEntries.Versions> lastVersions)
                 throws IOException {
             flush();
-            gaps.add(sink.endOf(partitionId), endSequence);
-            sink.addGone(partitionId, endSequence, lastVersions);
+            gaps.add(sink.endSequenceOf(partitionId), endSequence);
+            sink.addExpiredRange(partitionId, endSequence, lastVersions);
             requiredFeatures.add(FormatFeatures.EXPIRED);
             awaitsTombstone = true;
         }
 
         @Override
-        public void onLost(long endSequence, List<LostEntries.Versions> versions)
+        public void onLostRange(long endSequence, List<LostEntries.Versions> versions)
                 throws IOException {
             flush();
-            sink.addLost(partitionId, endSequence, versions);
+            sink.addLostRange(partitionId, endSequence, versions);
         }
 
         @Override
@@ -664,7 +671,7 @@ public final class EventBackup {
                 requiredFeatures.add(FormatFeatures.TAKEOVERS);
             }
             if (Tombstone.isTombstone(partitionId, event.partitionKey(), event.event())) {
-                boolean expires = Tombstone.isOrderToExpire(event.event());
+                boolean expires = Tombstone.isExpiry(event.event());
                 requiredFeatures.add(expires ? FormatFeatures.EXPIRED : FormatFeatures.ERASURES);
                 awaitsTombstone &= !expires;
             } else if (event.isErased()) {
@@ -679,7 +686,7 @@ public final class EventBackup {
 
         void flush() throws IOException {
             if (!currentTransaction.isEmpty()) {
-                sink.add(
+                sink.addTransaction(
                         partitionId,
                         currentTransaction,
                         currentTransaction.stream().mapToLong(this::takeTimeNanos).toArray());

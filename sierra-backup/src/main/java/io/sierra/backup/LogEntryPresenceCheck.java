@@ -40,7 +40,7 @@ public final class LogEntryPresenceCheck {
      * Returns true if a bucket's segments account for all entries. Starts at the expected segment,
      * or earlier if healing has moved an entry to an earlier segment.
      */
-    public boolean findsAllAround(List<SegmentFile> segments, int expected) throws IOException {
+    public boolean containsAllEntries(List<SegmentFile> segments, int expected) throws IOException {
         int first = expected;
         while (first > 0 && startsAfterAnEntry(segments.get(first))) {
             first--;
@@ -68,7 +68,7 @@ public final class LogEntryPresenceCheck {
             } else if (segment.kind() == SegmentFile.Kind.MISSING) {
                 onCorruption();
             }
-            if (store.meta().features().contains(FormatFeatures.REPLICAS)) {
+            if (store.metadata().features().contains(FormatFeatures.REPLICAS)) {
                 // A cluster node removes the partitions that have moved to other nodes.
                 wanted.entrySet()
                         .removeIf(entry ->
@@ -80,10 +80,10 @@ public final class LogEntryPresenceCheck {
     }
 
     private void search(SegmentFile segment) throws IOException {
-        try (FrameWalk frames = store.walk(segment, _ -> {})) {
+        try (FrameWalk frames = store.walkFrames(segment, _ -> {})) {
             FrameReader frame = frames.frame();
             while (!wanted.isEmpty() && frames.next()) {
-                if (frames.damage() != null) {
+                if (frames.corruptRange() != null) {
                     onCorruption();
                 } else if (frame.kind() == FrameKind.CHECKPOINT) {
                     frame.checkpoint()
@@ -109,7 +109,7 @@ public final class LogEntryPresenceCheck {
         // An expired run keeps only the digest of its last entry.
         boolean isInsideRun =
                 frame.logIndex() <= entry.logIndex() && entry.logIndex() < frame.lastLogIndex();
-        if (entry.mayBeAbsent() && (isInsideRun || frame.isLoss())) {
+        if (entry.mayBeAbsent() && (isInsideRun || frame.isAcceptedLoss())) {
             wanted.remove(partitionId);
         } else {
             onDigest(partitionId, frame.lastLogIndex(), frame.digest());

@@ -19,12 +19,13 @@ public final class MisplacedPartitionFinder {
     private MisplacedPartitionFinder() {}
 
     /** Reads the bucket's last segment, whose checkpoint covers the earlier segments. */
-    public static Set<Integer> in(BackupTarget target, BackupManifest backup, int bucketId)
+    public static Set<Integer> find(BackupTarget target, BackupManifest backup, int bucketId)
             throws IOException {
         Set<Integer> found = new HashSet<>();
         List<SegmentCopy> copies = backup.segmentsOf(bucketId);
         if (backup.store().bucketCount() > 1 && !copies.isEmpty()) {
-            try (FrameWalk frames = target.walk(copies.getLast(), backup.idOf(copies.getLast()))) {
+            try (FrameWalk frames =
+                    target.walkFrames(copies.getLast(), backup.segmentIdOf(copies.getLast()))) {
                 while (frames.nextValid()) {
                     FrameReader frame = frames.frame();
                     if (frame.kind() == FrameKind.CHECKPOINT) {

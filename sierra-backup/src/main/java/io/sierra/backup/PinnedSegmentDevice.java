@@ -29,7 +29,7 @@ final class PinnedSegmentDevice extends ReadOnlyDevice {
 
     /** Returns a view that pins the selected paths. Closing it leaves the store open. */
     static StoreFiles of(StoreFiles store, Predicate<String> pins) {
-        return StoreFiles.of(new PinnedSegmentDevice(store.device(), pins), store.meta());
+        return StoreFiles.of(new PinnedSegmentDevice(store.device(), pins), store.metadata());
     }
 
     @Override
@@ -74,8 +74,8 @@ final class PinnedSegmentDevice extends ReadOnlyDevice {
         }
 
         @Override
-        public DeviceFile stored() {
-            return new BorrowedFile(file.stored());
+        public DeviceFile physicalFile() {
+            return new BorrowedFile(file.physicalFile());
         }
 
         @Override

@@ -33,12 +33,12 @@ public final class RecoveryPoints {
      * partial backup counts only if it {@linkplain BackupTarget#replaces replaces} the earlier
      * ones.
      */
-    public BackupManifest startOf(Optional<Instant> time) throws IOException {
-        return target.manifest(Optional.of(startIdOf(time)));
+    public BackupManifest baseBackupFor(Optional<Instant> time) throws IOException {
+        return target.manifest(Optional.of(baseBackupIdFor(time)));
     }
 
-    /** Like {@link #startOf}, but also if the manifest of that backup is corrupt. */
-    public String startIdOf(Optional<Instant> time) throws IOException {
+    /** Like {@link #baseBackupFor}, but also if the manifest of that backup is corrupt. */
+    public String baseBackupIdFor(Optional<Instant> time) throws IOException {
         long until = time.map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         for (String id : target.baseIds().reversed()) {
             if (BackupId.millisOf(id) <= until) {
@@ -60,7 +60,7 @@ public final class RecoveryPoints {
     /** Returns the readable backup that has replaced the earlier ones, or else the newest one. */
     private String lastReplacementIn(List<String> ids) throws IOException {
         BackupManifest chosen = null;
-        for (BackupManifest backup : target.contents().readable()) {
+        for (BackupManifest backup : target.readContents().readable()) {
             if (ids.contains(backup.id()) && (chosen == null || target.replaces(backup, chosen))) {
                 chosen = backup;
             }
@@ -68,9 +68,11 @@ public final class RecoveryPoints {
         return chosen == null ? ids.getLast() : chosen.id();
     }
 
-    /** Returns the newest backup up to a time if it is partial, and {@link #startOf} skips it. */
-    public Optional<String> skippedPartialId(Optional<Instant> time) throws IOException {
-        String startId = startIdOf(time);
+    /**
+     * Returns the newest backup up to a time if it is partial, and {@link #baseBackupFor} skips it.
+     */
+    public Optional<String> skippedPartialBackupId(Optional<Instant> time) throws IOException {
+        String startId = baseBackupIdFor(time);
         if (BackupId.isBase(startId)) {
             return Optional.empty();
         }
@@ -84,7 +86,7 @@ public final class RecoveryPoints {
         }
         // An id is later than its backup if an earlier backup had a time in the future.
         Map<String, Instant> ends = new HashMap<>();
-        target.contents()
+        target.readContents()
                 .readable()
                 .forEach(backup -> ends.put(backup.id(), Instant.parse(backup.finishedAt())));
         return target.ids().stream()
@@ -105,13 +107,13 @@ public final class RecoveryPoints {
         }
 
         /** Returns false for an older single backup, which no deltas continue. */
-        public boolean mayReachRequest() {
+        public boolean mayReachRequestedTime() {
             return !isFallback() || BackupId.isBase(backupId);
         }
     }
 
     /** Returns the plans for a backup and its deltas up to a time, in order of preference. */
-    public List<Plan> plans(String startId, Instant until) throws IOException {
+    public List<Plan> restorePlans(String startId, Instant until) throws IOException {
         List<Plan> plans =
                 new ArrayList<>(List.of(new Plan(startId, until.toEpochMilli(), startId)));
         for (String id : target.ids().reversed()) {
@@ -124,24 +126,26 @@ public final class RecoveryPoints {
     }
 
     /** Describes the range of the recovery points, unless the target has no deltas. */
-    public Optional<String> range() throws IOException {
+    public Optional<String> describeRange() throws IOException {
         List<String> bases = target.baseIds();
-        return newest().map(newest ->
-                "recovery points from %s to %s"
-                        .formatted(
-                                Instant.ofEpochMilli(BackupId.millisOf(bases.getFirst())), newest));
+        return newestTime()
+                .map(newest ->
+                        "recovery points from %s to %s"
+                                .formatted(
+                                        Instant.ofEpochMilli(BackupId.millisOf(bases.getFirst())),
+                                        newest));
     }
 
     /** Returns the newest recovery point, unless the target has no deltas. */
-    public Optional<Instant> newest() throws IOException {
+    public Optional<Instant> newestTime() throws IOException {
         List<String> bases = target.baseIds();
         if (bases.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(
                 Instant.ofEpochMilli(
-                        log.newestAfter(
-                                        BackupId.deltaOf(bases.getLast()),
+                        log.findNewestAfter(
+                                        BackupId.deltaNumberOf(bases.getLast()),
                                         DeltaHeader::continuesChain)
                                 .map(DeltaHeader::millis)
                                 .orElse(BackupId.millisOf(bases.getLast()))));
@@ -152,13 +156,13 @@ public final class RecoveryPoints {
         List<String> bases = target.baseIds();
         return bases.isEmpty()
                 ? Optional.empty()
-                : log.newestAfter(
-                        BackupId.deltaOf(bases.getLast()) - 1,
+                : log.findNewestAfter(
+                        BackupId.deltaNumberOf(bases.getLast()) - 1,
                         delta -> delta.kind() != DeltaHeader.Kind.FENCE);
     }
 
     /** Describes the problem if the newest recovery point is in the future. */
-    public static Optional<String> clockProblem(Instant newest) {
+    public static Optional<String> describeClockSkew(Instant newest) {
         return Optional.of(newest)
                 .filter(time -> time.isAfter(Instant.now().plus(MAX_CLOCK_ERROR)))
                 .map(time ->
@@ -167,15 +171,17 @@ public final class RecoveryPoints {
     }
 
     /** Returns the partitions that end early in a backup, or in the result of a restore. */
-    public Set<Integer> laggingIn(BackupManifest backup) throws IOException {
+    public Set<Integer> laggingPartitionsIn(BackupManifest backup) throws IOException {
         return BackupId.isBase(backup.id())
-                ? entryOf(backup.id()).map(DeltaHeader::lagging).orElse(Set.of())
+                ? lastDeltaOfBase(backup.id()).map(DeltaHeader::lagging).orElse(Set.of())
                 : target.markedLagging(backup.id());
     }
 
-    /** Describes the problem if partitions end early that {@link #laggingIn} cannot name. */
-    public Optional<String> unknownLagIn(BackupManifest backup) throws IOException {
-        return backup.lags() && laggingIn(backup).isEmpty()
+    /**
+     * Describes the problem if partitions end early that {@link #laggingPartitionsIn} cannot name.
+     */
+    public Optional<String> describeUnknownLag(BackupManifest backup) throws IOException {
+        return backup.hasLaggingPartitions() && laggingPartitionsIn(backup).isEmpty()
                 ? Optional.of(
                         "some partitions end early in backup %s, but their list is missing or corrupt"
                                 .formatted(backup.id()))
@@ -183,7 +189,7 @@ public final class RecoveryPoints {
     }
 
     /** Returns the partitions whose newest events, and so their erasures, the target lacks. */
-    public Set<Integer> laggingInNewest() throws IOException {
+    public Set<Integer> newestLaggingPartitions() throws IOException {
         List<String> bases = target.baseIds();
         if (bases.isEmpty()) {
             List<String> ids = target.ids();
@@ -197,16 +203,16 @@ public final class RecoveryPoints {
      * lagging partition. Only a backup that was read from the server can have fewer events than its
      * predecessor.
      */
-    public Optional<String> optionForMoreThan(BackupManifest restored) throws IOException {
-        Set<Integer> lagging = laggingIn(restored);
+    public Optional<String> suggestMoreCompleteRestore(BackupManifest restored) throws IOException {
+        Set<Integer> lagging = laggingPartitionsIn(restored);
         if (lagging.isEmpty()) {
             return Optional.empty();
         }
         BackupPositions ours = new BackupPositions(restored);
-        List<BackupManifest> backups = target.contents().readable();
+        List<BackupManifest> backups = target.readContents().readable();
         for (int i = backups.size() - 1; i > 0; i--) {
             String next = backups.get(i).id();
-            if (next.compareTo(restored.id()) > 0 || isFolded(next)) {
+            if (next.compareTo(restored.id()) > 0 || isMergedFromDeltas(next)) {
                 continue;
             }
             BackupManifest earlier = backups.get(i - 1);
@@ -219,9 +225,10 @@ public final class RecoveryPoints {
                 } catch (CorruptBackupTargetException _) {
                     // The recovery points before the damage remain.
                 }
-                option = "--to-time " + Instant.ofEpochMilli(chain.last().millis());
+                option = "--to-time " + Instant.ofEpochMilli(chain.lastDelta().millis());
             }
-            if (lagging.stream().anyMatch(id -> theirs.endOf(id) > ours.endOf(id))) {
+            if (lagging.stream()
+                    .anyMatch(id -> theirs.endSequenceOf(id) > ours.endSequenceOf(id))) {
                 return Optional.of(option);
             }
         }
@@ -229,24 +236,28 @@ public final class RecoveryPoints {
     }
 
     /** Returns the entry of the log with which a base ends, if it is intact. */
-    public Optional<DeltaHeader> entryOf(String id) throws IOException {
-        return BackupId.isBase(id) ? log.headerIfIntact(BackupId.deltaOf(id)) : Optional.empty();
+    public Optional<DeltaHeader> lastDeltaOfBase(String id) throws IOException {
+        return BackupId.isBase(id)
+                ? log.headerIfIntact(BackupId.deltaNumberOf(id))
+                : Optional.empty();
     }
 
     /** Returns true if a backup is known to be the sum of an older base and its deltas. */
-    public boolean isFolded(String id) throws IOException {
-        return entryOf(id).filter(DeltaHeader::continuesChain).isPresent();
+    public boolean isMergedFromDeltas(String id) throws IOException {
+        return lastDeltaOfBase(id).filter(DeltaHeader::continuesChain).isPresent();
     }
 
     public boolean haveSameHistory(BackupManifest a, BackupManifest b) throws IOException {
-        return entryOf(a.id())
+        return lastDeltaOfBase(a.id())
                 .map(DeltaHeader::history)
-                .equals(entryOf(b.id()).map(DeltaHeader::history));
+                .equals(lastDeltaOfBase(b.id()).map(DeltaHeader::history));
     }
 
     /** Returns true if the log shows that different stores wrote the backups. */
-    public boolean isTakeoverBetween(BackupManifest a, BackupManifest b) throws IOException {
-        return entryOf(a.id()).isPresent() && entryOf(b.id()).isPresent() && !haveSameHistory(a, b);
+    public boolean areFromDifferentStores(BackupManifest a, BackupManifest b) throws IOException {
+        return lastDeltaOfBase(a.id()).isPresent()
+                && lastDeltaOfBase(b.id()).isPresent()
+                && !haveSameHistory(a, b);
     }
 
     /** Reads all deltas, and returns the first problem after each base. */
@@ -261,7 +272,7 @@ public final class RecoveryPoints {
                 new DeltaChain(log, bases.get(i), BackupEventSink.DISCARD)
                         .replay(until, BackupEventSink.DISCARD, _ -> {});
                 if (until == Long.MAX_VALUE) {
-                    log.requireNoChainAfter(BackupId.deltaOf(bases.get(i)));
+                    log.requireNoChainAfter(BackupId.deltaNumberOf(bases.get(i)));
                 }
             } catch (CorruptBackupTargetException e) {
                 if (target.baseIds().contains(bases.get(i))) { // not pruned in the meantime
@@ -278,16 +289,17 @@ public final class RecoveryPoints {
      * @param earlier the result of the previous call
      * @throws CorruptBackupTargetException if a delta is missing or corrupt
      */
-    public DeltaListing verifyAfter(BackupManifest base, Optional<DeltaListing> earlier)
+    public DeltaListing verifyDeltasAfter(BackupManifest base, Optional<DeltaListing> earlier)
             throws IOException {
-        long first = BackupId.deltaOf(base.id());
+        long first = BackupId.deltaNumberOf(base.id());
         long last =
-                log.newestAfter(first, DeltaHeader::continuesChain)
+                log.findNewestAfter(first, DeltaHeader::continuesChain)
                         .map(DeltaHeader::number)
                         .orElse(first);
         DeltaListing listing = DeltaListing.of(log, first, last + 1);
-        long next = earlier.isPresent() ? earlier.get().firstUnverified(log, first) : first + 1;
-        DeltaHeader start = entryOf(base.id()).orElse(DeltaHeader.replacing(base));
+        long next =
+                earlier.isPresent() ? earlier.get().firstUnverifiedNumber(log, first) : first + 1;
+        DeltaHeader start = lastDeltaOfBase(base.id()).orElse(DeltaHeader.replacing(base));
         start.requireBase(base.id());
         new DeltaChain(log, next == first + 1 ? start : log.read(next - 1).delta())
                 .replay(Long.MAX_VALUE, BackupEventSink.DISCARD, _ -> {});
@@ -296,14 +308,14 @@ public final class RecoveryPoints {
     }
 
     /** Estimates the size of the deltas between a backup and the next base. */
-    public long bytesAfter(BackupManifest backup) throws IOException {
+    public long deltaBytesAfter(BackupManifest backup) throws IOException {
         long end = nextBase(backup.id(), target.baseIds()).orElse(Long.MAX_VALUE);
-        return log.summarize(BackupId.deltaOf(backup.id()), end).bytes();
+        return log.summarize(BackupId.deltaNumberOf(backup.id()), end).bytes();
     }
 
     /** Returns true if the deltas after a base may erase or trim events. */
-    public boolean mayDeleteAfter(BackupManifest base) throws IOException {
-        return log.newestAfter(BackupId.deltaOf(base.id()), DeltaHeader::continuesChain)
+    public boolean mayHaveTombstonesAfter(BackupManifest base) throws IOException {
+        return log.findNewestAfter(BackupId.deltaNumberOf(base.id()), DeltaHeader::continuesChain)
                 .filter(newest ->
                         FormatFeatures.hasTombstones(newest.extend(base.store()).features()))
                 .isPresent();
@@ -313,11 +325,11 @@ public final class RecoveryPoints {
         return ids.stream()
                 .filter(other -> BackupId.isBase(other) && other.compareTo(id) > 0)
                 .findFirst()
-                .map(BackupId::deltaOf);
+                .map(BackupId::deltaNumberOf);
     }
 
     /** Appends the deltas up to a time to the segments of a base, and returns the new manifest. */
-    public BackupManifest extend(
+    public BackupManifest applyDeltas(
             BackupTarget restored,
             BackupManifest base,
             long untilMillis,
@@ -325,33 +337,33 @@ public final class RecoveryPoints {
             BackupListener listener)
             throws IOException {
         try (BackupWriter writer =
-                BackupWriter.continuing(restored, base, System.currentTimeMillis())) {
+                BackupWriter.resumeFrom(restored, base, System.currentTimeMillis())) {
             if (!BackupId.isBase(base.id())) {
                 return writer.finish(
                                 base.id(),
                                 base.store(),
                                 () -> Instant.parse(base.finishedAt()),
                                 base.isOfOneInstant(),
-                                laggingIn(base))
+                                laggingPartitionsIn(base))
                         .manifest();
             }
-            Optional<DeltaHeader> first = entryOf(base.id());
+            Optional<DeltaHeader> first = lastDeltaOfBase(base.id());
             if (first.isEmpty()) {
-                listener.warning(
-                        log.describe(BackupId.deltaOf(base.id()))
+                listener.onWarning(
+                        log.describe(BackupId.deltaNumberOf(base.id()))
                                 + " is missing or corrupt, but holds no events");
             }
             DeltaChain chain = new DeltaChain(log, first.orElse(DeltaHeader.replacing(base)));
             String problem;
             try {
-                if (!chain.last().baseId().equals(base.id())) {
+                if (!chain.lastDelta().baseId().equals(base.id())) {
                     chain = new DeltaChain(log, DeltaHeader.replacing(base));
                     throw new CorruptBackupTargetException(
                             "the log does not belong to base " + base.id());
                 }
-                chain.replay(untilMillis, writer, listener::read);
-                if (chain.last().millis() >= BackupId.millisOf(requiredId)) {
-                    return writer.finish(chain.last()).manifest();
+                chain.replay(untilMillis, writer, listener::onBytesRead);
+                if (chain.lastDelta().millis() >= BackupId.millisOf(requiredId)) {
+                    return writer.finish(chain.lastDelta()).manifest();
                 }
                 problem =
                         "base %s was read from the server, so no older base leads to it"
@@ -367,29 +379,30 @@ public final class RecoveryPoints {
     private BrokenDeltaChainException brokenChain(
             String problem, BackupManifest base, DeltaChain chain, long untilMillis)
             throws IOException {
-        Instant reached = Instant.ofEpochMilli(chain.last().millis());
+        Instant reached = Instant.ofEpochMilli(chain.lastDelta().millis());
         BackupPositions before = new BackupPositions(base);
-        scanChain(base.id(), chain.last().number() + 1, before, _ -> {});
+        replayIntactDeltas(base.id(), chain.lastDelta().number() + 1, before, _ -> {});
         BackupPositions after = new BackupPositions(before);
-        try (DeltaCursor cursor = new DeltaCursor(log, chain.last().number() + 1)) {
-            cursor.until(untilMillis).salvageChain(Long.MAX_VALUE, after, _ -> {});
+        try (DeltaCursor cursor = new DeltaCursor(log, chain.lastDelta().number() + 1)) {
+            cursor.until(untilMillis).replayIntactDeltas(Long.MAX_VALUE, after, _ -> {});
         }
         StringBuilder text =
                 new StringBuilder(
                         "%s\nthe events that were stored after %s are missing from the last intact recovery point"
                                 .formatted(problem, reached));
         for (int id = 0; id < base.store().partitionCount(); id++) {
-            if (after.endOf(id) > before.endOf(id)) {
+            if (after.endSequenceOf(id) > before.endSequenceOf(id)) {
                 text.append(
                         "\n  partition %d: from sequence %d to at least %d"
-                                .formatted(id, before.endOf(id), after.endOf(id) - 1));
+                                .formatted(
+                                        id, before.endSequenceOf(id), after.endSequenceOf(id) - 1));
             }
         }
         return new BrokenDeltaChainException(text.toString(), reached);
     }
 
     /** Replays the deltas after a backup, unless the next of the given backups includes them. */
-    public void scanUnfolded(
+    public void replayUnmergedDeltas(
             String id, List<String> ids, BackupEventSink sink, Consumer<String> problems)
             throws IOException {
         if (!BackupId.isBase(id)) {
@@ -398,7 +411,7 @@ public final class RecoveryPoints {
             return;
         }
         Optional<Long> next = nextBase(id, ids);
-        Optional<UUID> history = entryOf(id).map(DeltaHeader::history);
+        Optional<UUID> history = lastDeltaOfBase(id).map(DeltaHeader::history);
         // A base lacks the tombstones after the end of a lagging partition. If the manifest of a
         // takeover is lost, the next base was folded from the deltas of another history.
         if (next.isEmpty()
@@ -406,15 +419,16 @@ public final class RecoveryPoints {
                         .filter(entry -> entry.continuesChain() && entry.lagging().isEmpty())
                         .filter(entry -> history.equals(Optional.of(entry.history())))
                         .isEmpty()) {
-            scanChain(id, next.orElse(Long.MAX_VALUE), sink, problems);
+            replayIntactDeltas(id, next.orElse(Long.MAX_VALUE), sink, problems);
         }
     }
 
     /** Replays the intact deltas after a base, up to the entry {@code end}, exclusive. */
-    public void scanChain(String baseId, long end, BackupEventSink sink, Consumer<String> problems)
+    public void replayIntactDeltas(
+            String baseId, long end, BackupEventSink sink, Consumer<String> problems)
             throws IOException {
-        try (DeltaCursor cursor = new DeltaCursor(log, BackupId.deltaOf(baseId) + 1)) {
-            cursor.salvageChain(end, sink, problems);
+        try (DeltaCursor cursor = new DeltaCursor(log, BackupId.deltaNumberOf(baseId) + 1)) {
+            cursor.replayIntactDeltas(end, sink, problems);
         }
     }
 }

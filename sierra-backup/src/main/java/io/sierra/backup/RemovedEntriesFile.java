@@ -21,7 +21,7 @@ public final class RemovedEntriesFile {
     private RemovedEntriesFile() {}
 
     /** Identifies an entry at its offset, because a leader may send the same entry again. */
-    public static String lineOf(FrameReader entry) {
+    public static String formatLine(FrameReader entry) {
         return entry.partitionId() + " " + entry.fileOffset() + " " + entry.digest();
     }
 

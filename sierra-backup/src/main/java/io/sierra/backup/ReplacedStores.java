@@ -27,12 +27,12 @@ public final class ReplacedStores {
     }
 
     /** Returns the history of the store that wrote last; empty without a continuous backup. */
-    public Optional<UUID> owner() throws IOException {
+    public Optional<UUID> currentHistoryId() throws IOException {
         List<String> bases = target.baseIds();
         return bases.isEmpty()
                 ? Optional.empty()
                 : DeltaLog.forReading(objects)
-                        .newestAfter(BackupId.deltaOf(bases.getLast()) - 1, _ -> true)
+                        .findNewestAfter(BackupId.deltaNumberOf(bases.getLast()) - 1, _ -> true)
                         .map(DeltaHeader::history);
     }
 
@@ -49,12 +49,13 @@ public final class ReplacedStores {
     }
 
     /** Returns the time of the takeover that has replaced a store, if that takeover has begun. */
-    public Optional<Instant> takeoverOf(UUID history) throws IOException {
+    public Optional<Instant> takeoverTimeOf(UUID history) throws IOException {
         String key = keyOf(history);
         try {
             ByteBuffer millis =
-                    ObjectChecksum.verified(key, objects.read(key), objects.describe(key));
-            return owner().filter(owner -> !owner.equals(history))
+                    ObjectChecksum.verifyAndStrip(key, objects.read(key), objects.describe(key));
+            return currentHistoryId()
+                    .filter(owner -> !owner.equals(history))
                     .map(_ -> Instant.ofEpochMilli(millis.getLong()));
         } catch (NoSuchFileException | CorruptBackupTargetException _) {
             return Optional.empty();

@@ -63,12 +63,12 @@ public final class RestoreDrillBackupDetector {
     }
 
     private interface Copy {
-        boolean has(Entry entry) throws IOException;
+        boolean contains(Entry entry) throws IOException;
     }
 
     public RestoreDrillBackupDetector(BackupTarget target, Instant restoredAt) throws IOException {
         this.target = target;
-        this.backups = target.contents().readable();
+        this.backups = target.readContents().readable();
         this.restoredAt = restoredAt;
         this.backupMillis = backups.isEmpty() ? 0 : BackupId.millisOf(backups.getLast().id());
     }
@@ -78,24 +78,26 @@ public final class RestoreDrillBackupDetector {
      * drill.
      */
     public static Optional<Instant> restoreTimeOf(Path directory) throws IOException {
-        if (!RestoreDrillArchiveGuard.isMarked(directory)) {
+        if (!RestoreDrillArchiveGuard.hasDrillMarker(directory)) {
             return Optional.empty();
         }
         // The local clock may be behind the original's clock.
         Instant point = RestoreDrillArchiveGuard.recoveryPointOf(directory);
         return HistoryIdFile.HISTORY
-                .timeIn(directory)
+                .writeTimeIn(directory)
                 .map(time -> time.isBefore(point) ? point : time);
     }
 
     /** Returns true if the newest backup was made from this data directory. */
-    public boolean isOfFiles(StoreFiles store, BackupTimestampFiles times) throws IOException {
-        return times.lastBeforeKinds().filter(this::isTimeOfNewestBackup).isPresent()
+    public boolean isNewestBackupFromDirectory(StoreFiles store, BackupTimestampFiles times)
+            throws IOException {
+        return times.lastLegacyBackupTime().filter(this::isTimeOfNewestBackup).isPresent()
                 || sharesNewEntry(entry -> isInFiles(entry, store));
     }
 
     /** Returns true if the newest backup was made from this server. */
-    public boolean isOfServer(EventBackup.Source server, List<Long> ends) throws IOException {
+    public boolean isNewestBackupFromServer(EventBackup.Source server, List<Long> ends)
+            throws IOException {
         return !isAheadOf(ends) && sharesNewEntry(entry -> isOnServer(entry, server, ends));
     }
 
@@ -135,7 +137,7 @@ public final class RestoreDrillBackupDetector {
                 Map<Integer, Entry> entries = new HashMap<>();
                 boolean hasOlderEntries = collectNewEntries(segment, newFrom, entries);
                 for (Entry entry : entries.values()) {
-                    if (copy.has(entry)) {
+                    if (copy.contains(entry)) {
                         return true;
                     }
                 }
@@ -155,8 +157,8 @@ public final class RestoreDrillBackupDetector {
         Map<Integer, Long> ends = new HashMap<>();
         for (BackupManifest backup : backups) {
             if (startedAfterRestore(backup)
-                    && backup.damages().isEmpty()
-                    && !backup.lags()
+                    && backup.corruptions().isEmpty()
+                    && !backup.hasLaggingPartitions()
                     && !target.isPartial(backup.id())) {
                 for (int id = 0; id < backup.store().partitionCount(); id++) {
                     ends.put(id, 0L);
@@ -177,11 +179,13 @@ public final class RestoreDrillBackupDetector {
     private boolean collectNewEntries(
             SegmentCopy segment, Map<Integer, Long> newFrom, Map<Integer, Entry> entries)
             throws IOException {
-        if (segment.file().isEmpty() || target.lengthOf(segment.file()) < 0) {
+        if (segment.file().isEmpty() || target.logLengthOf(segment.file()) < 0) {
             return false;
         }
         boolean hasOlderEntries = false;
-        try (FrameWalk frames = target.walkRemains(segment, backups.getLast().idOf(segment))) {
+        try (FrameWalk frames =
+                target.walkFramesAllowingTruncation(
+                        segment, backups.getLast().segmentIdOf(segment))) {
             while (frames.nextValid()) {
                 FrameReader frame = frames.frame();
                 if (!frame.kind().hasEvents() || !frame.nextEvent()) {
@@ -223,8 +227,8 @@ public final class RestoreDrillBackupDetector {
         if (!store.device().exists(entry.segment.dataFile())) {
             return false;
         }
-        try (ValidFrameFinder search = store.lookInto(entry.segment)) {
-            return search.look(entry.fileOffset) == FrameReader.Verdict.VALID
+        try (ValidFrameFinder search = store.openFrameFinder(entry.segment)) {
+            return search.validateAt(entry.fileOffset) == FrameReader.Verdict.VALID
                     && search.frame().kind().hasEvents()
                     && search.frame().digest() == entry.digest;
         }

@@ -21,7 +21,7 @@ public interface SegmentContentHints {
     }
 
     /** Returns false only if a segment has no event of the streams that the ranges name. */
-    default boolean mayHoldStreamsOf(SegmentId segment, Collection<Tombstone> ranges) {
+    default boolean mayContainStreamsOf(SegmentId segment, Collection<Tombstone> ranges) {
         return true;
     }
 }

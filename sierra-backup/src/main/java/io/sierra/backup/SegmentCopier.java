@@ -35,7 +35,7 @@ public final class SegmentCopier {
     }
 
     /** Returns one of several copiers that write to a local disk at the same time. */
-    public static SegmentCopier parallel(LongConsumer bytesRead) {
+    public static SegmentCopier forParallelUse(LongConsumer bytesRead) {
         return new SegmentCopier(bytesRead, PARALLEL_SYNC_BYTES);
     }
 
@@ -66,7 +66,7 @@ public final class SegmentCopier {
             }
             copy.sync();
         }
-        return new Copied(sha.hex(), problems);
+        return new Copied(sha.hexDigest(), problems);
     }
 
     /** Fills the chunk; returns an error message if some bytes were unreadable. */

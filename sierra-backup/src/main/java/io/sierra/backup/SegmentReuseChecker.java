@@ -20,11 +20,11 @@ public final class SegmentReuseChecker {
         this.listener = listener;
     }
 
-    public boolean contains(SegmentCopy copy) throws IOException {
+    public boolean isReusable(SegmentCopy copy) throws IOException {
         Boolean isIntact = checked.get(copy);
         if (isIntact == null) {
-            Optional<String> problem = target.problemOf(copy);
-            problem.ifPresent(listener::notReused);
+            Optional<String> problem = target.verifyCopy(copy);
+            problem.ifPresent(listener::onFileNotReused);
             isIntact = problem.isEmpty();
             checked.put(copy, isIntact);
         }

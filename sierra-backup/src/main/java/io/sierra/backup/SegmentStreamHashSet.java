@@ -34,7 +34,8 @@ final class SegmentStreamHashSet {
     private static final String DIRECTORY = BackupDirectoryLayout.SEGMENTS + "/filters";
 
     /** Bounds the memory: a segment with more events than this gets no filter. */
-    private static final long MAX_HASHES = SegmentSizeThresholds.DEFAULT.segmentEvents() * 5 / 4;
+    private static final long MAX_HASHES =
+            SegmentSizeThresholds.DEFAULT.maxEventsPerSegment() * 5 / 4;
 
     /** Distinct, in ascending order. */
     private final int[] hashes;
@@ -60,16 +61,16 @@ final class SegmentStreamHashSet {
         long count = 0;
         try (FrameWalk frames = FrameWalk.upTo(new ValidFrameFinder(id, segment), lengthBytes)) {
             while (frames.next()) {
-                CorruptRange damage = frames.damage();
-                if (damage != null) {
-                    throw frames.search().problemAt(damage.start());
+                CorruptRange corruption = frames.corruptRange();
+                if (corruption != null) {
+                    throw frames.frameFinder().corruptionErrorAt(corruption.start());
                 }
                 FrameReader frame = frames.frame();
                 if (!frame.kind().hasEvents()) {
                     continue;
                 }
                 count += frame.eventCount();
-                if (count > MAX_HASHES || pending.concernAny(frame)) {
+                if (count > MAX_HASHES || pending.coversAnyEvent(frame)) {
                     return Optional.empty();
                 }
                 while (frame.nextEvent()) {
@@ -101,7 +102,8 @@ final class SegmentStreamHashSet {
             }
             byte[] contents = new byte[(int) file.size()];
             file.read(ByteBuffer.wrap(contents), 0);
-            IntBuffer stored = ObjectChecksum.verified(path, contents, file.name()).asIntBuffer();
+            IntBuffer stored =
+                    ObjectChecksum.verifyAndStrip(path, contents, file.name()).asIntBuffer();
             int[] hashes = new int[stored.remaining()];
             stored.get(hashes);
             return Optional.of(new SegmentStreamHashSet(hashes));

@@ -23,10 +23,11 @@ final class SequenceGapFiller implements EventBackup.Receiver {
         void onEvent(EventBackup.Event event) throws IOException;
 
         /** Reports a gap up to {@code endSequence} (exclusive), with the last versions in it. */
-        void onGone(long endSequence, List<LostEntries.Versions> lastVersions) throws IOException;
+        void onExpiredRange(long endSequence, List<LostEntries.Versions> lastVersions)
+                throws IOException;
 
         /** Reports an accepted loss or a jump up to {@code endSequence} (exclusive). */
-        void onLost(long endSequence, List<LostEntries.Versions> versions) throws IOException;
+        void onLostRange(long endSequence, List<LostEntries.Versions> versions) throws IOException;
 
         /** Returns the error for a backup that ends inside a jump. */
         IOException divergedError(LostEventRange jump);
@@ -137,7 +138,7 @@ final class SequenceGapFiller implements EventBackup.Receiver {
         while (next < gapEnd) {
             ExpiredRange range = lastRange;
             if (range == null || range.endSequence() <= next) {
-                range = source.gone(partitionId, next, readEnd);
+                range = source.expiredRange(partitionId, next, readEnd);
                 if (range == null || range.endSequence() <= next) {
                     throw missing(next);
                 }
@@ -150,22 +151,24 @@ final class SequenceGapFiller implements EventBackup.Receiver {
             } else {
                 long end = Math.min(gapEnd, lost == ExpiredRange.NONE ? range.endSequence() : lost);
                 List<LostEntries.Versions> versions = versionsBefore(end, range.lastVersions());
-                forward(() -> listener.onGone(end, versions));
+                forward(() -> listener.onExpiredRange(end, versions));
                 next = end;
             }
         }
     }
 
     private void forwardLoss(long gapEnd) throws IOException {
-        LostEventRange loss = source.lost(partitionId, next);
+        LostEventRange loss = source.lostRange(partitionId, next);
         if (loss == null) {
             throw missing(next);
         }
         if (loss.firstSequence() < next) {
-            throw loss.isJump() ? listener.divergedError(loss) : new LostEventsInBackupException();
+            throw loss.isSequenceJump()
+                    ? listener.divergedError(loss)
+                    : new LostEventsInBackupException();
         }
         long end = Math.min(gapEnd, loss.endSequence());
-        forward(() -> listener.onLost(end, loss.versions()));
+        forward(() -> listener.onLostRange(end, loss.versions()));
         next = end;
         lastRange = null; // a range names only its first loss
     }

@@ -32,7 +32,7 @@ final class SequenceGapSet {
 
     /** Returns true if the sequences that the tombstone names overlap a gap. */
     boolean mayResultFrom(Tombstone tombstone) {
-        return Stream.concat(Stream.of(tombstone), tombstone.byStream().stream())
+        return Stream.concat(Stream.of(tombstone), tombstone.splitByStream().stream())
                 .anyMatch(part -> overlaps(part.firstSequence(), part.lastSequence()));
     }
 

@@ -52,7 +52,7 @@ public final class UndoneErasureTracker {
 
     public record UndoneTombstone(Tombstone covered, PartitionKey key) {
         public byte[] payload() {
-            return TombstonePayload.writeErasure(
+            return TombstonePayload.encodeErasure(
                     covered, key, /* user= */ null, covered.firstVersion(), /* endSequence= */ -1);
         }
 
@@ -146,7 +146,7 @@ public final class UndoneErasureTracker {
             Set<Integer> lagging,
             BackupListener listener)
             throws IOException {
-        Set<String> problems = new LinkedHashSet<>(target.contents().problems());
+        Set<String> problems = new LinkedHashSet<>(target.readContents().problems());
         UndoneErasureTracker search = new UndoneErasureTracker(target, problems::add);
         List<UndoneTombstone> undone = search.findIn(base);
         // A lagging partition cannot show that its erasures were repeated.
@@ -162,7 +162,7 @@ public final class UndoneErasureTracker {
         }
         List<String> commands = commandsFor(undone);
         if (!commands.isEmpty()) {
-            listener.warning(
+            listener.onWarning(
                     "WARNING: the server lacks erasures that the target holds, so erased data is"
                         + " readable again. Restores apply these erasures, so use a new target if"
                         + " you have undone them on purpose. To repeat them on the server, run in"
@@ -177,7 +177,7 @@ public final class UndoneErasureTracker {
                         .filter(lagging::contains)
                         .toList();
         unchecked.forEach(id -> problems.add("partition %d is unreadable".formatted(id)));
-        if (isUnchecked(target)) {
+        if (needsRecheck(target)) {
             if (unchecked.isEmpty()) {
                 target.device().delete(UNCHECKED);
             }
@@ -185,7 +185,7 @@ public final class UndoneErasureTracker {
             AtomicFile.write(target.device(), UNCHECKED, new byte[] {'\n'});
         }
         problems.forEach(problem ->
-                listener.warning(
+                listener.onWarning(
                         "cannot check that the server has all erasures of the target, so repeat the"
                                 + " recent erasures: "
                                 + problem));
@@ -207,7 +207,7 @@ public final class UndoneErasureTracker {
      */
     public List<UndoneTombstone> findOnServer(EventBackup.Source server, List<Long> ends)
             throws IOException {
-        BackupTarget.Contents contents = target.contents();
+        BackupTarget.Contents contents = target.readContents();
         contents.problems().forEach(problems);
         List<BackupManifest> earlier = contents.readable();
         LongHashSet known = new LongHashSet();
@@ -218,7 +218,7 @@ public final class UndoneErasureTracker {
                         id,
                         0,
                         tombstone -> {
-                            if (!Tombstone.isOrderToExpire(tombstone.event())) {
+                            if (!Tombstone.isExpiry(tombstone.event())) {
                                 known.add(eventOf(partitionId, tombstone).fingerprint());
                             }
                         });
@@ -259,19 +259,19 @@ public final class UndoneErasureTracker {
     }
 
     /** Returns true if the search must be repeated when a lagging partition catches up. */
-    public static boolean isUnchecked(BackupTarget target) throws IOException {
+    public static boolean needsRecheck(BackupTarget target) throws IOException {
         return target.device().exists(UNCHECKED);
     }
 
     /** Returns the saved erasures that the store had not repeated at a restored recovery point. */
-    public Set<UndoneTombstone> pendingIn(BackupManifest point, BackupTarget restored)
+    public Set<UndoneTombstone> pendingErasuresAt(BackupManifest point, BackupTarget restored)
             throws IOException {
         load(point.id()).forEach(tombstone -> add(candidates, tombstone));
         List<Event> covered = new ArrayList<>();
         if (!candidates.isEmpty()) {
             scanStore(
                     restored,
-                    point.mapSegments(point::inStore),
+                    point.mapSegments(point::withDataDirectoryPath),
                     event -> {
                         if (!covering(candidates, event).isEmpty()) {
                             covered.add(event);
@@ -308,7 +308,7 @@ public final class UndoneErasureTracker {
 
     /** Returns the undone erasures, each limited to the events that both histories share. */
     private List<UndoneTombstone> findIn(BackupManifest base) throws IOException {
-        List<BackupManifest> earlier = target.contents().readable();
+        List<BackupManifest> earlier = target.readContents().readable();
         if (earlier.isEmpty()) {
             return List.of();
         }
@@ -374,7 +374,8 @@ public final class UndoneErasureTracker {
 
     private boolean continues(BackupManifest later, BackupManifest previous) throws IOException {
         return !BackupId.isBase(later.id())
-                || (points.isFolded(later.id()) && points.haveSameHistory(previous, later));
+                || (points.isMergedFromDeltas(later.id())
+                        && points.haveSameHistory(previous, later));
     }
 
     private List<UndoneTombstone> limitToShared(
@@ -409,7 +410,8 @@ public final class UndoneErasureTracker {
         return erasure == null || erasure.expiry() != null
                 ? null
                 : new UndoneTombstone(
-                        TombstonePayload.includingLost(erasure, payload), Tombstone.keyIn(payload));
+                        TombstonePayload.extendToLostEvents(erasure, payload),
+                        Tombstone.parsePartitionKey(payload));
     }
 
     private static void add(
@@ -454,7 +456,7 @@ public final class UndoneErasureTracker {
                 .filter(owner -> searched.contains(owner) && !nonEmpty.contains(owner))
                 .distinct()
                 .forEach(owner ->
-                        listener.warning(
+                        listener.onWarning(
                                 ("WARNING: an erased deadline is readable again. Run the following"
                                      + " command only if %1$s still has no events, because it"
                                      + " erases them too: EERASE %1$s - + PARTITION_KEY %2$s")
@@ -480,7 +482,7 @@ public final class UndoneErasureTracker {
         BackupEventSink deltas =
                 new BackupEventSink() {
                     @Override
-                    public void add(
+                    public void addTransaction(
                             int partitionId, List<EventBackup.Event> transaction, long[] nanos)
                             throws IOException {
                         for (EventBackup.Event event : transaction) {
@@ -496,9 +498,9 @@ public final class UndoneErasureTracker {
                 };
         for (BackupManifest backup : backups.reversed()) {
             scan(target, backup, visitor, problems);
-            points.scanUnfolded(backup.id(), ids, deltas, problems);
-            if (!backup.lags()
-                    && backup.segments().stream().allMatch(copy -> copy.damages().isEmpty())) {
+            points.replayUnmergedDeltas(backup.id(), ids, deltas, problems);
+            if (!backup.hasLaggingPartitions()
+                    && backup.segments().stream().allMatch(copy -> copy.corruptions().isEmpty())) {
                 return;
             }
         }
@@ -515,15 +517,16 @@ public final class UndoneErasureTracker {
                                 .formatted(backup.id(), copy.segmentNumber(), copy.bucketId()));
                 continue;
             }
-            if (holder.lengthOf(copy.file()) < 0) {
+            if (holder.logLengthOf(copy.file()) < 0) {
                 problems.accept(holder.describe(copy) + " is missing");
                 continue;
             }
-            try (FrameWalk frames = holder.walkRemains(copy, backup.idOf(copy))) {
+            try (FrameWalk frames =
+                    holder.walkFramesAllowingTruncation(copy, backup.segmentIdOf(copy))) {
                 while (frames.next()) {
-                    CorruptRange damage = frames.damage();
-                    if (damage != null) {
-                        problems.accept(damage.problem());
+                    CorruptRange corruption = frames.corruptRange();
+                    if (corruption != null) {
+                        problems.accept(corruption.problem());
                         continue;
                     }
                     FrameReader frame = frames.frame();
@@ -543,7 +546,7 @@ public final class UndoneErasureTracker {
         int id = frame.partitionId();
         boolean isTombstone =
                 frame.hasStreamId(Tombstone.STREAM.utf8())
-                        && frame.hasPartitionKey(Tombstone.keyOf(id));
+                        && frame.hasPartitionKey(Tombstone.partitionKeyOf(id));
         return new Event(
                 new Position(id, frame.partitionSequence()),
                 new RestoredStreamId(id, frame.streamId(), frame.partitionKey()),
@@ -609,7 +612,9 @@ public final class UndoneErasureTracker {
         }
         // A takeover by an older release writes no file.
         String suffix =
-                points.entryOf(backupId).map(entry -> entry.history() + SUFFIX).orElse(SUFFIX);
+                points.lastDeltaOfBase(backupId)
+                        .map(entry -> entry.history() + SUFFIX)
+                        .orElse(SUFFIX);
         for (String name : names.reversed()) {
             if (name.endsWith(suffix)
                     && (name.startsWith(backupId + ".") || name.compareTo(backupId) < 0)) {
@@ -620,7 +625,7 @@ public final class UndoneErasureTracker {
                                     erasureIn(
                                             in.getInt(),
                                             in.getLong(),
-                                            DeltaRecordCodec.bytes(in, in.getInt())));
+                                            DeltaRecordCodec.readBytes(in, in.getInt())));
                     loaded.add(tombstone);
                 }
                 break;

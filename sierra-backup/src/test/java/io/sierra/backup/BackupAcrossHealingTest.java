@@ -62,8 +62,8 @@ final class BackupAcrossHealingTest {
 
     static BackupManifest backUp(HealingNode from, MemoryDevice to) throws IOException {
         StoreFiles files = StoreFiles.of(from.disk, StoreMetadata.read(from.disk));
-        try (BackupTarget open = BackupTarget.openOrCreate(to, files.meta().storeId())) {
-            return Backup.make(files, open, BackupListener.NONE, () -> Instant.EPOCH).manifest();
+        try (BackupTarget open = BackupTarget.openOrCreate(to, files.metadata().storeId())) {
+            return Backup.create(files, open, BackupListener.NONE, () -> Instant.EPOCH).manifest();
         }
     }
 
@@ -98,7 +98,7 @@ final class BackupAcrossHealingTest {
             RepairPlan plan =
                     RepairPlanner.plan(files, Optional.of(open), Optional.empty(), _ -> {});
             var _ =
-                    RepairExecutor.carryOut(
+                    RepairExecutor.execute(
                             files,
                             plan,
                             Instant.EPOCH,
@@ -127,7 +127,7 @@ final class BackupAcrossHealingTest {
             HealingNode healed, int segment, int offset, int length, HealingNode donor)
             throws IOException {
         healed.zero(segment, offset, length);
-        healed.store.engine().healer().suspect(0, segment);
+        healed.store.engine().healer().scheduleCheck(0, segment);
         assertThat(healed.healFrom(donor)).isEmpty();
     }
 
@@ -157,7 +157,7 @@ final class BackupAcrossHealingTest {
         cluster.fill(28, random);
         append("before", 12);
         BackupManifest before = backUp(node, target);
-        int segment = node.bucket().segments() - 1;
+        int segment = node.bucket().segmentCount() - 1;
         append("after", 6);
         apply(layout);
         int length =
@@ -174,7 +174,7 @@ final class BackupAcrossHealingTest {
                 MemoryDevice continued = target.copy();
                 BackupManifest after = backUp(healed, continued);
 
-                assertThat(after.damages()).isEmpty();
+                assertThat(after.corruptions()).isEmpty();
                 try (HealingNode restored = restore(after, continued)) {
                     restored.assertEquals(cluster.leader);
                 }
@@ -264,7 +264,7 @@ final class BackupAcrossHealingTest {
         node.compact();
         append("before", 9);
         backUp(node, target);
-        int last = node.bucket().segments() - 1;
+        int last = node.bucket().segmentCount() - 1;
         heal(node, last, 0, 1 << 20, cluster.leader);
         node.close();
         node.disk.delete(TestStore.dataFile(0));

@@ -83,7 +83,7 @@ final class BackupAcrossMovedBoundaryTest {
     private void assertNextBackupRestores() throws IOException {
         BackupManifest backup = backUp(node, target);
 
-        assertThat(backup.damages()).isEmpty();
+        assertThat(backup.corruptions()).isEmpty();
         try (HealingNode restored = restoreLike(node, backup, target)) {
             restored.assertEquals(cluster.leader);
         }

@@ -36,11 +36,11 @@ final class BackupDuringColdCompactionTest {
         BackupListener listener =
                 new BackupListener() {
                     @Override
-                    public void damaged(String problem) {
+                    public void onCorruption(String problem) {
                         reported.add(problem);
                     }
                 };
-        StoreMetadata meta = cold.store.engine().meta();
+        StoreMetadata meta = cold.store.engine().metadata();
         try (BackupTarget backups = BackupTarget.openOrCreate(target, meta.storeId())) {
             return UncheckedBackup.make(
                             StoreFiles.of(cold.disk, meta), backups, listener, () -> cold.now)
@@ -68,7 +68,7 @@ final class BackupDuringColdCompactionTest {
                 BackupManifest manifest = backUp(cold, target);
 
                 assertThat(reported).as("after %d accesses", earlier).isEmpty();
-                assertThat(manifest.damages()).isEmpty();
+                assertThat(manifest.corruptions()).isEmpty();
                 assertThat(DiskContentSearcher.in(target, "EVTS"))
                         .noneMatch(name -> name.endsWith(".tmp"));
                 assertThat(restoredPayloads(target, manifest))
@@ -82,7 +82,7 @@ final class BackupDuringColdCompactionTest {
         try (ArchiveFixture cold = archivedStore()) {
             cold.archiveFaults.makeUnreadable(cold.copies().getFirst(), 50_000, 50_001);
 
-            assertThat(backUp(cold, new MemoryDevice()).damages()).isNotEmpty();
+            assertThat(backUp(cold, new MemoryDevice()).corruptions()).isNotEmpty();
             assertThat(reported).anyMatch(problem -> problem.contains("Input/output error"));
         }
     }

@@ -60,28 +60,29 @@ public final class BackupSimulator {
             return;
         }
         try (StoreFiles files = StoreFiles.open(disk.copy())) {
-            for (int id = 0; id < files.meta().bucketCount(); id++) {
+            for (int id = 0; id < files.metadata().bucketCount(); id++) {
                 if (files.segments(id).stream().noneMatch(SegmentFile::hasFrames)) {
                     return;
                 }
             }
-            try (BackupTarget backups = BackupTarget.openOrCreate(target, files.meta().storeId())) {
-                manifests.add(Backup.make(files, backups, BackupListener.NONE, clock).manifest());
+            try (BackupTarget backups =
+                    BackupTarget.openOrCreate(target, files.metadata().storeId())) {
+                manifests.add(Backup.create(files, backups, BackupListener.NONE, clock).manifest());
             }
         }
-        assertThat(manifests.getLast().damages()).isEmpty();
+        assertThat(manifests.getLast().corruptions()).isEmpty();
         earlier.add(target.copy());
         trace.note("backup %d", manifests.size() - 1);
     }
 
     /** Corrupts frames of a sealed segment that a backup covers, and repairs them from it. */
-    void damageAndRepair(MemoryDevice disk) throws IOException {
+    void corruptAndRepair(MemoryDevice disk) throws IOException {
         if (manifests.isEmpty()) {
             return;
         }
         int number = random.nextInt(manifests.size());
         List<BackupManifest.SegmentCopy> copies = manifests.get(number).segments();
-        if (!damage(disk, copies.get(random.nextInt(copies.size())))) {
+        if (!corruptSegmentCopy(disk, copies.get(random.nextInt(copies.size())))) {
             return;
         }
         trace.note("repair from backup %d", number);
@@ -92,7 +93,7 @@ public final class BackupSimulator {
             assertThat(plan.lost()).as("lost in spite of a backup: %s", plan.problems()).isEmpty();
             delete(
                     disk,
-                    RepairExecutor.carryOut(
+                    RepairExecutor.execute(
                             files,
                             plan,
                             clock.instant(),
@@ -102,7 +103,8 @@ public final class BackupSimulator {
         assertVerifies(disk);
     }
 
-    private boolean damage(MemoryDevice disk, BackupManifest.SegmentCopy copy) throws IOException {
+    private boolean corruptSegmentCopy(MemoryDevice disk, BackupManifest.SegmentCopy copy)
+            throws IOException {
         SegmentFile segment =
                 StoreFiles.open(disk).segments(copy.bucketId()).get(copy.segmentNumber());
         if (segment.kind() != SegmentFile.Kind.SEALED) {
@@ -115,19 +117,19 @@ public final class BackupSimulator {
                                         frame.end()
                                                 <= Math.min(copy.lengthBytes(), segment.dataEnd()))
                                 .toList();
-        boolean isDamaged = false;
+        boolean isCorrupt = false;
         for (int i = frames.isEmpty() ? 0 : random.nextInt(1, 4); i > 0; i--) {
             FrameScanner.Frame frame = frames.get(random.nextInt(frames.size()));
             long length =
                     random.nextBoolean() ? FrameReader.HEADER_BYTES : frame.end() - frame.start();
             trace.note("damage in %s of %s", frame, segment.id().dataFile());
-            isDamaged |=
+            isCorrupt |=
                     disk.flipBits(
                             segment.id().dataFile(),
                             frame.start() + random.nextLong(length),
                             1 << i);
         }
-        return isDamaged;
+        return isCorrupt;
     }
 
     private static void delete(Device disk, String path) throws IOException {

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @IntegrationTest
 final class BackupStreamFilterTest {
     private static final StoreMetadata STORE =
-            StoreMetadata.ofEvents(
+            StoreMetadata.forLogicalCopy(
                     new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
     private static final String FILTERS = "segments/filters/";
     private static final String FIRST = DeletionFixture.TRIMMED;
@@ -159,7 +159,10 @@ final class BackupStreamFilterTest {
         try (BackupTarget target = location.open()) {
             assertThat(
                             DirectRestore.restore(
-                                    target, target.newestBase(), device, BackupListener.NONE))
+                                    target,
+                                    target.newestBaseManifest(),
+                                    device,
+                                    BackupListener.NONE))
                     .isEmpty();
         }
 
@@ -179,7 +182,9 @@ final class BackupStreamFilterTest {
         fold();
         try (BackupTarget target = location.open()) {
             if (isFull) {
-                assertThat(new BackupPruner(target).pruneFull(target.storeId().orElseThrow(), 1))
+                assertThat(
+                                new BackupPruner(target)
+                                        .pruneWhenDiskFull(target.storeId().orElseThrow(), 1))
                         .isNotEmpty();
             } else {
                 target.lock();
@@ -221,7 +226,7 @@ final class BackupStreamFilterTest {
         EventBackup.Source source =
                 new ExpiryBackupRestoreTest.ServerSource(store.store) {
                     @Override
-                    public EventBackup.Cut cutAgain() {
+                    public EventBackup.Cut takeNewCut() {
                         return new EventBackup.Cut(
                                 Set.of(),
                                 List.of(BackupStreamFilterTest.this.store.end()),
@@ -231,14 +236,14 @@ final class BackupStreamFilterTest {
         bucket.readEnds.clear();
         for (int round = 0; round < 2; round++) { // a delta, and then a checkpoint
             now = now.plus(Duration.ofSeconds(1));
-            backup.advance(STORE, new UUID(0, 1), source, BackupListener.NONE);
-            assertThat(backup.maintain(Runnable::run, BackupListener.NONE)).isTrue();
+            backup.backUpNewEvents(STORE, new UUID(0, 1), source, BackupListener.NONE);
+            assertThat(backup.runMaintenance(Runnable::run, BackupListener.NONE)).isTrue();
         }
     }
 
     private List<SegmentCopy> segments() throws IOException {
         try (BackupTarget target = location.open()) {
-            return target.newestBase().segments();
+            return target.newestBaseManifest().segments();
         }
     }
 

@@ -34,7 +34,7 @@ public enum BackupTargetFault {
             MemoryDevice target, BackupManifest oneBucket, BackupManifest twoBuckets)
             throws IOException {
         BackupTarget backups = BackupTarget.open(target);
-        backups.write(oneBucket);
+        backups.writeManifest(oneBucket);
         BackupManifest mixed =
                 BackupManifest.of(
                         backups.nextId(Instant.EPOCH),
@@ -46,7 +46,7 @@ public enum BackupTargetFault {
                                         twoBuckets.segmentsOf(1).stream())
                                 .toList(),
                         twoBuckets.partitions());
-        backups.write(mixed);
+        backups.writeManifest(mixed);
         return mixed;
     }
 }

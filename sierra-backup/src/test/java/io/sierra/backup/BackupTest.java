@@ -52,13 +52,13 @@ final class BackupTest {
 
     private TestStore disk;
     private MemoryDevice target = new MemoryDevice();
-    private final List<String> damages = new ArrayList<>();
+    private final List<String> corruptions = new ArrayList<>();
 
     /** Records the problems that a backup reports. */
     private final class Listener implements BackupListener {
         @Override
-        public void damaged(String problem) {
-            damages.add(problem);
+        public void onCorruption(String problem) {
+            corruptions.add(problem);
         }
     }
 
@@ -89,7 +89,7 @@ final class BackupTest {
     }
 
     private Backup.Result backUpTo(Device device) throws IOException {
-        damages.clear();
+        corruptions.clear();
         try (BackupTarget backups = BackupTarget.openOrCreate(device, storeId())) {
             return UncheckedBackup.make(
                     StoreFiles.open(disk.disk()), backups, new Listener(), () -> NOON);
@@ -137,7 +137,7 @@ final class BackupTest {
 
         assertRestores(result.manifest(), before);
         assertThat(result.manifest().segments()).hasSize(3);
-        assertThat(result.manifest().damages()).isEmpty();
+        assertThat(result.manifest().corruptions()).isEmpty();
         assertThat(result.manifest().id()).isEqualTo("2026-11-21T12-00-00.000Z");
         assertThat(result.manifest().partitions())
                 .contains(
@@ -330,7 +330,7 @@ final class BackupTest {
             assertRestores(manifest(first.id()), before);
             assertRestores(backUp().manifest(), now);
         }
-        assertThat(damages).isEmpty();
+        assertThat(corruptions).isEmpty();
     }
 
     @Test
@@ -363,11 +363,11 @@ final class BackupTest {
         disk.flip(1, offset + 200);
         Backup.Result result = backUp();
 
-        assertThat(damages)
+        assertThat(corruptions)
                 .singleElement()
                 .asString()
                 .contains("buckets/00000/segments/0000000001/data.evts at offset " + offset);
-        assertThat(result.manifest().damages()).isEqualTo(damages);
+        assertThat(result.manifest().corruptions()).isEqualTo(corruptions);
         assertThat(result.manifest().segments().get(1).file()).contains("-damaged-");
         Map<Integer, String> lost =
                 DirectRestore.restore(
@@ -380,7 +380,7 @@ final class BackupTest {
         disk.flip(1, offset + 200); // flips the bits back
         Backup.Result healed = backUp();
         assertThat(healed.copiedFiles()).isEqualTo(1);
-        assertThat(damages).isEmpty();
+        assertThat(corruptions).isEmpty();
         assertRestores(healed.manifest(), allPayloads(disk.store()));
     }
 
@@ -393,8 +393,11 @@ final class BackupTest {
         disk.disk().delete(TestStore.dataFile(3));
         BackupManifest second = backUp().manifest();
 
-        assertThat(second.damages()).isEmpty();
-        assertThat(damages).singleElement().asString().contains("0000000003/data.evts is missing");
+        assertThat(second.corruptions()).isEmpty();
+        assertThat(corruptions)
+                .singleElement()
+                .asString()
+                .contains("0000000003/data.evts is missing");
         assertRestores(second, before);
     }
 
@@ -408,8 +411,8 @@ final class BackupTest {
         disk.assertOffline(1);
         BackupManifest second = backUp().manifest();
 
-        assertThat(second.damages()).isEmpty();
-        assertThat(damages)
+        assertThat(second.corruptions()).isEmpty();
+        assertThat(corruptions)
                 .anyMatch(text -> text.contains("partition 1 is offline"))
                 .anyMatch(text -> text.contains("0000000000/data.evts is missing"));
     }
@@ -420,13 +423,16 @@ final class BackupTest {
         disk.append(2, "and another");
         List<List<String>> before = allPayloads(disk.store());
         backUp();
-        disk.store().engine().bucket(0).noteDurableEnd();
+        disk.store().engine().bucket(0).writeDurableEndMarker();
         backUp();
         disk.flip(2, disk.entry(2, 2).end() - 20);
         BackupManifest second = backUp().manifest();
 
-        assertThat(damages).singleElement().asString().contains("0000000002/data.evts at offset");
-        assertThat(second.damages()).isEmpty();
+        assertThat(corruptions)
+                .singleElement()
+                .asString()
+                .contains("0000000002/data.evts at offset");
+        assertThat(second.corruptions()).isEmpty();
         assertRestores(second, before);
     }
 
@@ -440,12 +446,12 @@ final class BackupTest {
         disk.cut(2, disk.entry(2, 2).start() + left);
         BackupManifest manifest = backUp().manifest();
 
-        assertThat(manifest.damages())
+        assertThat(manifest.corruptions())
                 .singleElement()
                 .asString()
                 .contains("the file was truncated");
         try (EventStore store = restored(manifest)) {
-            assertThat(store.engine().bucket(0).damageOf(2)).contains("the file was truncated");
+            assertThat(store.engine().bucket(0).corruptionOf(2)).contains("the file was truncated");
         }
     }
 
@@ -457,9 +463,9 @@ final class BackupTest {
             Backup.Result result =
                     UncheckedBackup.make(
                             StoreFiles.open(faulty), backups, new Listener(), () -> NOON);
-            assertThat(damages).anyMatch(problem -> problem.contains("0000000000/data.evts"));
-            assertThat(result.manifest().segments().get(0).damages()).isNotEmpty();
-            assertThat(result.manifest().segments().get(1).damages()).isEmpty();
+            assertThat(corruptions).anyMatch(problem -> problem.contains("0000000000/data.evts"));
+            assertThat(result.manifest().segments().get(0).corruptions()).isNotEmpty();
+            assertThat(result.manifest().segments().get(1).corruptions()).isEmpty();
         }
     }
 
@@ -468,7 +474,10 @@ final class BackupTest {
         disk.disk().delete(TestStore.dataFile(1));
         BackupManifest manifest = backUp().manifest();
 
-        assertThat(damages).singleElement().asString().contains("0000000001/data.evts is missing");
+        assertThat(corruptions)
+                .singleElement()
+                .asString()
+                .contains("0000000001/data.evts is missing");
         assertThatThrownBy(() -> restored(manifest))
                 .hasMessageContaining("is incomplete")
                 .hasMessageContaining("0000000001/data.evts is missing");
@@ -511,7 +520,7 @@ final class BackupTest {
 
         assertThatThrownBy(() -> manifest(first)).hasMessageContaining("is corrupt");
         try (BackupTarget backups = BackupTarget.openOrCreate(target, storeId())) {
-            assertThat(backups.contents().problems()).hasSize(1);
+            assertThat(backups.readContents().problems()).hasSize(1);
             assertThatThrownBy(() -> new BackupPruner(backups).prune(OptionalInt.of(1)))
                     .hasMessageContaining("no backups were removed");
         }
@@ -564,7 +573,7 @@ final class BackupTest {
     @Test
     void lockedBackupTarget_isRejected() throws IOException {
         try (BackupTarget backups = BackupTarget.openOrCreate(target, storeId())) {
-            assertThat(backups.contents().readable()).isEmpty();
+            assertThat(backups.readContents().readable()).isEmpty();
             assertThatThrownBy(this::backUp).isInstanceOf(IOException.class);
         }
     }
@@ -576,7 +585,9 @@ final class BackupTest {
 
         assertThatThrownBy(() -> backUpTo(full))
                 .hasMessageContainingAll("not enough disk space in ", ": the backup needs ")
-                .matches(error -> BackupTarget.meansFull(error.getMessage()), "lets --keep prune");
+                .matches(
+                        error -> BackupTarget.isDiskFullMessage(error.getMessage()),
+                        "lets --keep prune");
         assertThat(target.list("segments/00000")).isEmpty();
     }
 
@@ -617,9 +628,9 @@ final class BackupTest {
                 MemoryDevice attempt = withBoth.copy();
                 interrupted = !prune(attempt, operations);
                 try (BackupTarget left = BackupTarget.open(attempt.crash(random))) {
-                    assertThat(left.contents().problems()).isEmpty();
-                    assertThat(left.contents().readable()).isNotEmpty();
-                    for (BackupManifest backup : left.contents().readable()) {
+                    assertThat(left.readContents().problems()).isEmpty();
+                    assertThat(left.readContents().readable()).isNotEmpty();
+                    for (BackupManifest backup : left.readContents().readable()) {
                         for (SegmentCopy copy : backup.segments()) {
                             left.open(copy).close();
                         }
@@ -649,15 +660,15 @@ final class BackupTest {
         long inFrame = disk.entry(1, 0).start() + 20;
         disk.flip(1, inFrame);
         target.delete(whole.segments().get(1).file()); // prevents its reuse
-        BackupManifest damaged = backUp().manifest();
-        assertThat(damaged.damages()).isNotEmpty();
+        BackupManifest corrupted = backUp().manifest();
+        assertThat(corrupted.corruptions()).isNotEmpty();
         disk.flip(1, inFrame);
         BackupManifest repaired = backUp().manifest();
         try (BackupTarget backups = BackupTarget.openOrCreate(target, storeId())) {
             assertThat(new BackupPruner(backups).prune(OptionalInt.of(2))).isEmpty();
             assertThat(new BackupPruner(backups).prune(OptionalInt.of(1)))
-                    .containsExactly(whole.id(), damaged.id());
-            assertThat(backups.contents().readable()).containsExactly(repaired);
+                    .containsExactly(whole.id(), corrupted.id());
+            assertThat(backups.readContents().readable()).containsExactly(repaired);
         }
     }
 
@@ -682,7 +693,7 @@ final class BackupTest {
         BackupManifest third = backUp().manifest();
         try (BackupTarget backups = BackupTarget.openOrCreate(target, storeId())) {
             assertThat(new BackupPruner(backups).prune(OptionalInt.of(2))).hasSize(1);
-            assertThat(backups.contents().readable()).containsExactly(second, third);
+            assertThat(backups.readContents().readable()).containsExactly(second, third);
         }
         assertRestores(second, before);
         assertRestores(third, allPayloads(disk.store()));

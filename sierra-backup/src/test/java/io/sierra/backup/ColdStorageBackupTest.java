@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Test;
 final class ColdStorageBackupTest extends ArchiveTestBase {
     private BackupManifest backUp(MemoryDevice target) throws IOException {
         try (BackupTarget backups =
-                BackupTarget.openOrCreate(target, store.engine().meta().storeId())) {
+                BackupTarget.openOrCreate(target, store.engine().metadata().storeId())) {
             return UncheckedBackup.make(
-                            StoreFiles.of(disk, store.engine().meta()),
+                            StoreFiles.of(disk, store.engine().metadata()),
                             backups,
                             BackupListener.NONE,
                             () -> now)
@@ -56,18 +56,18 @@ final class ColdStorageBackupTest extends ArchiveTestBase {
         MemoryDevice target = new MemoryDevice();
         backUp(target);
         store.close();
-        String damaged = copies().getFirst();
-        archive.flipBits(damaged, 50_000, 1);
+        String corrupted = copies().getFirst();
+        archive.flipBits(corrupted, 50_000, 1);
 
         StoreFiles files = StoreFiles.open(disk);
         RepairPlan plan =
                 RepairPlanner.plan(
                         files, Optional.of(BackupTarget.open(target)), Optional.empty(), _ -> {});
-        RepairExecutor.carryOut(files, plan, now, RestoreSettings.DEFAULT, BackupListener.NONE);
+        RepairExecutor.execute(files, plan, now, RestoreSettings.DEFAULT, BackupListener.NONE);
         start();
 
         assertThat(move().archivedSegments()).isEqualTo(2);
-        assertThat(copies()).hasSize(2).doesNotContain(damaged);
+        assertThat(copies()).hasSize(2).doesNotContain(corrupted);
         assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
     }
 }

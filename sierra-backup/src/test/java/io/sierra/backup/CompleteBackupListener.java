@@ -3,7 +3,7 @@ package io.sierra.backup;
 /** Fails a backup in which a partition ends early. */
 public final class CompleteBackupListener implements BackupListener {
     @Override
-    public void incomplete(String problem) {
+    public void onIncomplete(String problem) {
         throw new AssertionError(problem);
     }
 }

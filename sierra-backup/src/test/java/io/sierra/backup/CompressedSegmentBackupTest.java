@@ -56,7 +56,7 @@ final class CompressedSegmentBackupTest extends SegmentCompressionTestBase {
                 StoreFiles files = StoreFiles.open(disk)) {
             RepairPlan plan =
                     RepairPlanner.plan(files, Optional.of(backups), Optional.empty(), _ -> {});
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     files, plan, Instant.EPOCH, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         try (CompressionFixture fixture = new CompressionFixture(disk)) {
@@ -105,7 +105,7 @@ final class CompressedSegmentBackupTest extends SegmentCompressionTestBase {
                     RepairPlanner.plan(files, Optional.of(backups), Optional.empty(), _ -> {});
             assertThat(plan.segments()).hasSize(1);
             assertThat(plan.lost()).isEmpty();
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     files, plan, Instant.EPOCH, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         assertVerifies(disk.copy());
@@ -122,7 +122,7 @@ final class CompressedSegmentBackupTest extends SegmentCompressionTestBase {
         disk.delete(StoreMetadata.PATH);
         try (BackupTarget backups = BackupTarget.open(target);
                 StoreFiles files = StoreMetadataPatcher.open(disk, backups)) {
-            assertThat(files.meta().features()).contains(FormatFeatures.COMPRESSED);
+            assertThat(files.metadata().features()).contains(FormatFeatures.COMPRESSED);
         }
     }
 
@@ -149,7 +149,8 @@ final class CompressedSegmentBackupTest extends SegmentCompressionTestBase {
     private static BackupManifest backUp(MemoryDevice disk, MemoryDevice target)
             throws IOException {
         try (StoreFiles files = StoreFiles.open(disk.copy());
-                BackupTarget backups = BackupTarget.openOrCreate(target, files.meta().storeId())) {
+                BackupTarget backups =
+                        BackupTarget.openOrCreate(target, files.metadata().storeId())) {
             return UncheckedBackup.make(files, backups, BackupListener.NONE, InstantSource.system())
                     .manifest();
         }

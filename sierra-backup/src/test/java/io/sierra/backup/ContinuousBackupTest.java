@@ -67,7 +67,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @IntegrationTest
 final class ContinuousBackupTest {
     private static final StoreMetadata STORE =
-            StoreMetadata.ofEvents(
+            StoreMetadata.forLogicalCopy(
                     new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
     private static final Duration RETENTION = Duration.ofDays(3);
 
@@ -78,17 +78,17 @@ final class ContinuousBackupTest {
     private final BackupListener listener =
             new BackupListener() {
                 @Override
-                public void notReused(String problem) {
+                public void onFileNotReused(String problem) {
                     warnings.add(problem);
                 }
 
                 @Override
-                public void damaged(String problem) {
+                public void onCorruption(String problem) {
                     warnings.add(problem);
                 }
 
                 @Override
-                public void incomplete(String problem) {
+                public void onIncomplete(String problem) {
                     warnings.add(problem);
                 }
             };
@@ -144,7 +144,7 @@ final class ContinuousBackupTest {
         }
 
         @Override
-        public EventBackup.Cut cutAgain() throws IOException {
+        public EventBackup.Cut takeNewCut() throws IOException {
             long end = isOffline ? -2 : source.end();
             if (trimsAfterNextCut) {
                 trimsAfterNextCut = false;
@@ -155,7 +155,7 @@ final class ContinuousBackupTest {
         }
 
         @Override
-        public OptionalLong serverMillis() {
+        public OptionalLong serverTimeMillis() {
             return OptionalLong.of(now.plus(serverClockError).toEpochMilli());
         }
 
@@ -179,20 +179,20 @@ final class ContinuousBackupTest {
         }
 
         @Override
-        public ExpiredRange gone(int partitionId, long first, long end) throws IOException {
+        public ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {
             if (first == failingGap) {
                 throw new UnreadablePartitionException("injected");
             }
-            return super.gone(partitionId, first, failingGap < 0 ? end : first + 1);
+            return super.expiredRange(partitionId, first, failingGap < 0 ? end : first + 1);
         }
 
         /** Adds a recovery point, and returns a time that selects the point. */
         Instant run() throws IOException {
             do {
                 pass(Duration.ofSeconds(1));
-                backup.advance(STORE, new UUID(0, source == store ? 1 : 2), this, listener);
+                backup.backUpNewEvents(STORE, new UUID(0, source == store ? 1 : 2), this, listener);
                 pass(Duration.ofSeconds(1));
-            } while (!backup.maintain(Runnable::run, listener));
+            } while (!backup.runMaintenance(Runnable::run, listener));
             return now;
         }
     }
@@ -207,7 +207,7 @@ final class ContinuousBackupTest {
             RestoreResult result =
                     DirectRestore.restore(
                             target,
-                            new RecoveryPoints(target).startOf(Optional.of(time)),
+                            new RecoveryPoints(target).baseBackupFor(Optional.of(time)),
                             device,
                             listener,
                             deletions,
@@ -469,7 +469,7 @@ final class ContinuousBackupTest {
         "store-id, true"
     })
     @SystemTest
-    void damagedTarget_getsANewBase(String folder, boolean isDeleted) throws IOException {
+    void corruptTarget_getsANewBase(String folder, boolean isDeleted) throws IOException {
         new Follower().run();
         store.fill(1);
         new Follower().run();
@@ -732,9 +732,10 @@ final class ContinuousBackupTest {
 
         try (BackupTarget target = location.open()) {
             RecoveryPoints points = new RecoveryPoints(target);
-            assertThat(points.laggingInNewest()).containsExactly(0);
+            assertThat(points.newestLaggingPartitions()).containsExactly(0);
             String option =
-                    points.optionForMoreThan(points.startOf(Optional.empty())).orElseThrow();
+                    points.suggestMoreCompleteRestore(points.baseBackupFor(Optional.empty()))
+                            .orElseThrow();
             assertThat(stateAt(Instant.parse(option.replace("--to-time ", "")))).isEqualTo(before);
         }
         unreadableFrom = Long.MAX_VALUE;
@@ -793,7 +794,7 @@ final class ContinuousBackupTest {
         foldBytes = OptionalLong.empty();
         store.fill(1);
         Follower follower = new Follower();
-        follower.backup.advance(STORE, new UUID(0, 1), follower, listener);
+        follower.backup.backUpNewEvents(STORE, new UUID(0, 1), follower, listener);
         String oldest = bucket.keys("manifests").getFirst();
         bucket.interceptor =
                 request -> {
@@ -802,7 +803,7 @@ final class ContinuousBackupTest {
                     }
                 };
 
-        assertThat(follower.backup.maintain(Runnable::run, listener)).isTrue();
+        assertThat(follower.backup.runMaintenance(Runnable::run, listener)).isTrue();
         assertThat(bucket.contents).doesNotContainKey(oldest);
         assertThat(stateAt(follower.run())).isEqualTo(store.state());
     }
@@ -818,7 +819,7 @@ final class ContinuousBackupTest {
         pass(RETENTION.plusDays(1));
         store.fill(1);
         Follower follower = new Follower();
-        follower.backup.advance(STORE, new UUID(0, 1), follower, listener);
+        follower.backup.backUpNewEvents(STORE, new UUID(0, 1), follower, listener);
         return bucket.keys("manifests");
     }
 
@@ -845,7 +846,7 @@ final class ContinuousBackupTest {
             Follower follower = new Follower(takesOver ? other : store, takesOver);
 
             assertThatThrownBy(follower::run).hasMessageContaining("cap exceeded");
-            assertThat(follower.backup.maintain(Runnable::run, listener)).isTrue();
+            assertThat(follower.backup.runMaintenance(Runnable::run, listener)).isTrue();
 
             assertThat(bucket.keys("manifests")).isEqualTo(bases.subList(takesOver ? 2 : 1, 3));
             assertThat(stateAt(follower.run())).isEqualTo(follower.source.state());
@@ -920,8 +921,8 @@ final class ContinuousBackupTest {
             MemoryDevice again = new MemoryDevice();
             restoreInto(again, point, PostBackupDeletionPolicy.ALL);
             try (DeletionFixture earlier = new DeletionFixture(again)) {
-                SequenceJumps jumps = earlier.store.engine().reader().jumps(0);
-                assertThat(jumps.countBefore(earlier.end()))
+                SequenceJumps jumps = earlier.store.engine().reader().sequenceJumps(0);
+                assertThat(jumps.countSequencesBefore(earlier.end()))
                         .as("with the tombstone")
                         .isEqualTo(store.end() + 1);
             }
@@ -1045,7 +1046,7 @@ final class ContinuousBackupTest {
         follower.run();
         pass(Duration.ofHours(1));
         List<Runnable> hanging = new ArrayList<>();
-        assertThat(follower.backup.maintain(hanging::add, BackupListener.NONE)).isTrue();
+        assertThat(follower.backup.runMaintenance(hanging::add, BackupListener.NONE)).isTrue();
         pass(Duration.ofHours(23));
         assertThat(follower.backup.isMaintenanceOverdue()).isFalse();
         pass(Duration.ofHours(1));
@@ -1069,7 +1070,7 @@ final class ContinuousBackupTest {
         Follower follower = new Follower();
         assertThatThrownBy(follower::run).hasMessage("injected");
 
-        assertThat(follower.backup.maintain(Runnable::run, listener)).isTrue();
+        assertThat(follower.backup.runMaintenance(Runnable::run, listener)).isTrue();
         assertThat(bucket.keys("manifests")).hasSize(1);
         assertThat(stateAt(now)).isEqualTo(backedUp);
     }

@@ -35,7 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ErasureBackupTest extends EventErasureTestBase {
     private static Backup.Result backUp(Device store, MemoryDevice target) throws IOException {
         try (StoreFiles files = StoreFiles.open(store);
-                BackupTarget backups = BackupTarget.openOrCreate(target, files.meta().storeId())) {
+                BackupTarget backups =
+                        BackupTarget.openOrCreate(target, files.metadata().storeId())) {
             return UncheckedBackup.make(files, backups, BackupListener.NONE, Instant::now);
         }
     }
@@ -184,7 +185,7 @@ final class ErasureBackupTest extends EventErasureTestBase {
         try (EventStore store = open(disk)) {
             append(store, 0, 30);
             backUp(disk, target);
-            damageFrameWith(SECRET + 3, isInHeader);
+            corruptFrameWith(SECRET + 3, isInHeader);
             store.erase(PERSON, 0, Long.MAX_VALUE);
             store.erase(OTHER, 0, 20);
             runDueCompaction(store);
@@ -198,7 +199,7 @@ final class ErasureBackupTest extends EventErasureTestBase {
                     .contains("version 3 of stream '" + PERSON + "'")
                     .contains("0000000000/data.evts at offset ")
                     .contains("sierradb repair");
-            assertThat(status.withoutNames().problem()).doesNotContain(PERSON.toString());
+            assertThat(status.withoutStreamNames().problem()).doesNotContain(PERSON.toString());
 
             store.erase(OTHER, 21, 21);
             runDueCompaction(store);
@@ -216,7 +217,7 @@ final class ErasureBackupTest extends EventErasureTestBase {
                             Optional.of(backups).filter(_ -> isFromBackup),
                             Optional.of(Instant.now()).filter(_ -> !isFromBackup),
                             _ -> {});
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     files, plan, Instant.now(), RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         try (EventStore store = open(disk)) {
@@ -247,7 +248,7 @@ final class ErasureBackupTest extends EventErasureTestBase {
             RepairPlan plan =
                     RepairPlanner.plan(files, Optional.of(backups), Optional.empty(), _ -> {});
             assertThat(plan.segments()).hasSize(1);
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     files, plan, Instant.now(), RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         try (EventStore store = open(disk)) {

@@ -138,13 +138,14 @@ final class EventBackupTest {
     private Backup.Result backUp(int buckets) throws IOException {
         asked.clear();
         StoreMetadata store =
-                StoreMetadata.ofEvents(SOURCE, PARTITIONS, buckets, StoreOptions.MIN_SEGMENT_BYTES);
+                StoreMetadata.forLogicalCopy(
+                        SOURCE, PARTITIONS, buckets, StoreOptions.MIN_SEGMENT_BYTES);
         List<Long> ends =
                 IntStream.range(0, PARTITIONS)
                         .mapToObj(source.store().engine().reader()::watermark)
                         .toList();
         try (BackupTarget backups = BackupTarget.openOrCreate(target, store.storeId())) {
-            return EventBackup.make(
+            return EventBackup.create(
                     store,
                     new EventBackup.Cut(store.features(), ends, /* isOfOneInstant= */ true),
                     this::read,
@@ -234,15 +235,15 @@ final class EventBackupTest {
         StoreCheckListener listener =
                 new StoreCheckListener() {
                     @Override
-                    public void read(long lengthBytes) {}
+                    public void onBytesRead(long lengthBytes) {}
 
                     @Override
-                    public void found(StoreCheckFinding finding) {
+                    public void onFinding(StoreCheckFinding finding) {
                         findings.add(finding);
                     }
 
                     @Override
-                    public void noted(String note) {}
+                    public void onNote(String note) {}
                 };
         var _ = new StoreCheck(StoreFiles.open(device), listener).verify(1);
         assertThat(findings).isEmpty();

@@ -55,7 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests backups, restores and repairs of stores in which events expire. */
 public final class ExpiryBackupRestoreTest {
     private static final StoreMetadata OF_EVENTS =
-            StoreMetadata.ofEvents(
+            StoreMetadata.forLogicalCopy(
                     new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
 
     private final MemoryDevice disk = new MemoryDevice();
@@ -69,7 +69,7 @@ public final class ExpiryBackupRestoreTest {
 
     private BackupManifest backUp(Device of, BackupListener listener) throws IOException {
         StoreFiles files = StoreFiles.of(of, StoreMetadata.read(of));
-        try (BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
+        try (BackupTarget open = BackupTarget.openOrCreate(target, files.metadata().storeId())) {
             return UncheckedBackup.make(files, open, listener, nextTime()).manifest();
         }
     }
@@ -102,12 +102,13 @@ public final class ExpiryBackupRestoreTest {
         }
 
         @Override
-        public ExpiredRange gone(int partitionId, long first, long end) throws IOException {
+        public ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {
             return store.engine().reader().expiredRange(partitionId, first, end);
         }
 
         @Override
-        public @Nullable LostEventRange lost(int partitionId, long sequence) throws IOException {
+        public @Nullable LostEventRange lostRange(int partitionId, long sequence)
+                throws IOException {
             return store.engine().reader().lostRange(partitionId, sequence);
         }
 
@@ -134,7 +135,7 @@ public final class ExpiryBackupRestoreTest {
     private BackupManifest backUpEvents(ServerSource source, long end) throws IOException {
         try (BackupTarget open = BackupTarget.openOrCreate(target, OF_EVENTS.storeId())) {
             TombstoneLimit.set(open, maxTombstones);
-            return EventBackup.make(
+            return EventBackup.create(
                             OF_EVENTS,
                             new EventBackup.Cut(
                                     OF_EVENTS.features(), List.of(end), /* isOfOneInstant= */ true),
@@ -205,8 +206,7 @@ public final class ExpiryBackupRestoreTest {
 
     @ParameterizedTest(name = "ends with another tombstone: {0}")
     @ValueSource(booleans = {false, true})
-    void eventBackup_appliesATombstoneWrittenAfterItsSnapshot(boolean endsWithOrder)
-            throws IOException {
+    void eventBackup_appliesATombstoneWrittenAfterItsCut(boolean endsWithOrder) throws IOException {
         try (DeletionFixture store = new DeletionFixture(disk)) {
             store.fill(3);
             backUpEvents(store, store.end());
@@ -219,7 +219,7 @@ public final class ExpiryBackupRestoreTest {
 
             BackupManifest early = backUpEvents(store, end);
 
-            assertThat(early.events()).isEqualTo(endsWithOrder ? end : end + 1);
+            assertThat(early.sequenceCount()).isEqualTo(endsWithOrder ? end : end + 1);
             assertThat(early.isOfOneInstant()).isEqualTo(endsWithOrder);
 
             assertThat(stateOf(restore(early, /* isAsItWas= */ false))).isEqualTo(store.state());
@@ -231,7 +231,7 @@ public final class ExpiryBackupRestoreTest {
 
     @ParameterizedTest(name = "compacted: {0}")
     @ValueSource(booleans = {false, true})
-    void eventBackup_takesALaterSnapshot_ifAStreamIsTrimmedMeanwhile(boolean isCompacted)
+    void eventBackup_takesALaterCut_ifAStreamIsTrimmedMeanwhile(boolean isCompacted)
             throws IOException {
         try (DeletionFixture store = new DeletionFixture(disk)) {
             store.fill(3);
@@ -247,7 +247,7 @@ public final class ExpiryBackupRestoreTest {
             ServerSource server =
                     new ServerSource(store.store) {
                         @Override
-                        public EventBackup.Cut cutAgain() {
+                        public EventBackup.Cut takeNewCut() {
                             return new EventBackup.Cut(
                                     Set.of(), List.of(store.end()), /* isOfOneInstant= */ true);
                         }
@@ -288,13 +288,13 @@ public final class ExpiryBackupRestoreTest {
         }
 
         @Override
-        public EventBackup.Cut cutAgain() {
+        public EventBackup.Cut takeNewCut() {
             return new EventBackup.Cut(Set.of(), List.of(source.end()), /* isOfOneInstant= */ true);
         }
     }
 
     @Test
-    void eventBackup_keepsTheLatestEvent_ifTrimsOutpaceEverySnapshot() throws IOException {
+    void eventBackup_keepsTheLatestEvent_ifTrimsOutpaceEveryCut() throws IOException {
         try (DeletionFixture store = new DeletionFixture(disk)) {
             store.fill(1);
 
@@ -322,7 +322,7 @@ public final class ExpiryBackupRestoreTest {
     }
 
     @Test
-    void fileBackup_takesALaterSnapshot_ifCompactionRunsMeanwhile() throws IOException {
+    void fileBackup_takesALaterCut_ifCompactionRunsMeanwhile() throws IOException {
         try (DeletionFixture store = new DeletionFixture(disk)) {
             store.fill(8);
             BackupListener meanwhile =
@@ -330,7 +330,7 @@ public final class ExpiryBackupRestoreTest {
                         private boolean isDone;
 
                         @Override
-                        public void planned(long lengthBytes) {
+                        public void onBytesPlanned(long lengthBytes) {
                             try {
                                 if (!isDone) {
                                     isDone = true;
@@ -346,7 +346,7 @@ public final class ExpiryBackupRestoreTest {
 
             BackupManifest manifest = backUp(disk, meanwhile);
 
-            assertThat(manifest.damages()).isEmpty();
+            assertThat(manifest.corruptions()).isEmpty();
             requireNoName(manifest, RULED);
             assertThat(stateOf(restore(manifest, /* isAsItWas= */ false))).isEqualTo(store.state());
         }
@@ -364,7 +364,7 @@ public final class ExpiryBackupRestoreTest {
             BackupListener meanwhile =
                     new BackupListener() {
                         @Override
-                        public void read(long lengthBytes) {
+                        public void onBytesRead(long lengthBytes) {
                             try {
                                 store.append(KEPT, TRIMMED);
                                 store.trim(TRIMMED, store.head(TRIMMED));
@@ -379,7 +379,7 @@ public final class ExpiryBackupRestoreTest {
 
             BackupManifest manifest = backUp(disk, meanwhile);
 
-            assertThat(manifest.damages()).isEmpty();
+            assertThat(manifest.corruptions()).isEmpty();
             assertThat(states).hasSameSizeAs(manifest.segments());
             assertThat(target.list("segments/00000")).hasSameSizeAs(manifest.segments());
             MemoryDevice restored = restore(manifest, /* isAsItWas= */ false);
@@ -409,7 +409,7 @@ public final class ExpiryBackupRestoreTest {
             BackupListener meanwhile =
                     new BackupListener() {
                         @Override
-                        public void read(long lengthBytes) {
+                        public void onBytesRead(long lengthBytes) {
                             try {
                                 if (replies.isEmpty()) {
                                     store.trimAll(RULED);
@@ -472,7 +472,7 @@ public final class ExpiryBackupRestoreTest {
             BackupListener listener =
                     new BackupListener() {
                         @Override
-                        public void read(long lengthBytes) {
+                        public void onBytesRead(long lengthBytes) {
                             if (states.isEmpty()) {
                                 compact.run();
                                 left[0] = reads;
@@ -482,7 +482,7 @@ public final class ExpiryBackupRestoreTest {
 
             BackupManifest manifest = backUp(source, listener);
 
-            assertThat(manifest.damages()).as("after %d reads", reads).isEmpty();
+            assertThat(manifest.corruptions()).as("after %d reads", reads).isEmpty();
             assertThat(stateOf(restore(manifest, /* isAsItWas= */ false)))
                     .as("after %d reads", reads)
                     .isIn(states);
@@ -606,7 +606,7 @@ public final class ExpiryBackupRestoreTest {
         return frames.of(frames.segments(0).getFirst());
     }
 
-    private static MemoryDevice damaged(MemoryDevice device, FrameScanner.Frame frame)
+    private static MemoryDevice corrupted(MemoryDevice device, FrameScanner.Frame frame)
             throws IOException {
         MemoryDevice copy = device.copy();
         assertThat(copy.flipBits(TestStore.dataFile(0), frame.start() + 30, 1)).isTrue();
@@ -616,14 +616,14 @@ public final class ExpiryBackupRestoreTest {
     /** Repairs from the backup if {@code isFromBackup}, and otherwise accepts the loss. */
     private RepairPlan repair(MemoryDevice device, boolean isFromBackup) throws IOException {
         try (StoreFiles files = StoreFiles.open(device);
-                BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
+                BackupTarget open = BackupTarget.openOrCreate(target, files.metadata().storeId())) {
             RepairPlan plan =
                     RepairPlanner.plan(
                             files,
                             Optional.of(open).filter(_ -> isFromBackup),
                             Optional.of(Instant.now()).filter(_ -> !isFromBackup),
                             _ -> {});
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     files, plan, Instant.now(), RestoreSettings.DEFAULT, BackupListener.NONE);
             return plan;
         }
@@ -655,7 +655,7 @@ public final class ExpiryBackupRestoreTest {
         }
         for (FrameScanner.Frame frame : framesOfFirstSegment(disk)) {
             if (frame.end() <= copiedBytes) {
-                MemoryDevice device = damaged(disk, frame);
+                MemoryDevice device = corrupted(disk, frame);
 
                 assertThat(repair(device, /* isFromBackup= */ true).lost())
                         .as("%s", frame)
@@ -686,7 +686,7 @@ public final class ExpiryBackupRestoreTest {
             backUp();
         }
         MemoryDevice restored = restore(before, /* isAsItWas= */ true);
-        MemoryDevice device = damaged(restored, framesOfFirstSegment(restored).get(2));
+        MemoryDevice device = corrupted(restored, framesOfFirstSegment(restored).get(2));
 
         RepairPlan plan = repair(device, /* isFromBackup= */ true);
 
@@ -712,7 +712,7 @@ public final class ExpiryBackupRestoreTest {
                         .toList();
         assertThat(gone).hasSizeGreaterThan(3);
         for (FrameScanner.Frame frame : gone) {
-            MemoryDevice device = damaged(disk, frame);
+            MemoryDevice device = corrupted(disk, frame);
 
             assertThat(repair(device, /* isFromBackup= */ false).lost()).isEmpty();
 
@@ -736,7 +736,7 @@ public final class ExpiryBackupRestoreTest {
                         .filter(frame -> frame.kind() == FrameKind.EVENTS)
                         .toList()
                         .get(1);
-        MemoryDevice device = damaged(disk, second);
+        MemoryDevice device = corrupted(disk, second);
         assertThat(repair(device, /* isFromBackup= */ false).accepted()).hasSize(1);
 
         try (DeletionFixture store = new DeletionFixture(device)) {
@@ -753,7 +753,7 @@ public final class ExpiryBackupRestoreTest {
         ServerSource server =
                 new ServerSource(source.store) {
                     @Override
-                    public @Nullable LostEventRange lost(int partitionId, long sequence) {
+                    public @Nullable LostEventRange lostRange(int partitionId, long sequence) {
                         return null;
                     }
                 };

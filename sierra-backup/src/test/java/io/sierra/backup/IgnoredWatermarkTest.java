@@ -90,10 +90,10 @@ final class IgnoredWatermarkTest {
                         .start();
         List<ReplicaState> states = List.of(ReplicaState.of(0, PROMISED_TERM, /* watermark= */ 3));
         ByteBuffer frame =
-                ByteBuffer.allocate(Math.toIntExact(FrameEncoder.lengthOfReplicas(states)))
+                ByteBuffer.allocate(Math.toIntExact(FrameEncoder.lengthOfReplicaStates(states)))
                         .order(ByteOrder.LITTLE_ENDIAN);
         FrameStamp stamp = new FrameStamp(sealed, offset, offset, /* watermark= */ 0);
-        new FrameEncoder().encodeReplicas(frame, stamp, states);
+        new FrameEncoder().encodeReplicaStates(frame, stamp, states);
         try (DeviceFile file = disk.open(sealed.dataFile())) {
             file.write(frame.clear(), offset);
             file.sync();

@@ -45,8 +45,8 @@ final class IncrementalBackupTest {
 
     private BackupManifest backUp(MemoryDevice store) throws IOException {
         StoreFiles files = StoreFiles.of(store, StoreMetadata.read(store));
-        try (BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
-            return Backup.make(files, open, BackupListener.NONE, () -> Instant.EPOCH).manifest();
+        try (BackupTarget open = BackupTarget.openOrCreate(target, files.metadata().storeId())) {
+            return Backup.create(files, open, BackupListener.NONE, () -> Instant.EPOCH).manifest();
         }
     }
 
@@ -118,8 +118,9 @@ final class IncrementalBackupTest {
             assertThat(CompressionFixture.isCompressed(restore(compressed), 0)).isTrue();
             try (BackupTarget open = BackupTarget.open(target)) {
                 assertThat(
-                                Backup.make(
-                                                StoreFiles.of(disk, store.store.engine().meta()),
+                                Backup.create(
+                                                StoreFiles.of(
+                                                        disk, store.store.engine().metadata()),
                                                 open,
                                                 BackupListener.NONE,
                                                 () -> Instant.EPOCH)
@@ -149,7 +150,7 @@ final class IncrementalBackupTest {
         }
 
         try (BackupTarget full = BackupTargetLocation.ofBucket(bucket, staging).open()) {
-            assertThat(new BackupPruner(full).pruneFull(backups.getFirst().storeId(), 1))
+            assertThat(new BackupPruner(full).pruneWhenDiskFull(backups.getFirst().storeId(), 1))
                     .containsExactly(backups.getFirst().id());
         }
     }
@@ -162,7 +163,7 @@ final class IncrementalBackupTest {
         "s3://shop/log/1: QuotaExceeded, true"
     })
     void nameOfATarget_doesNotMakeItFull(String error, boolean isFull) {
-        assertThat(BackupTarget.meansFull(error)).isEqualTo(isFull);
+        assertThat(BackupTarget.isDiskFullMessage(error)).isEqualTo(isFull);
     }
 
     @Test
@@ -250,7 +251,7 @@ final class IncrementalBackupTest {
         StoreMetadata lost = StoreMetadata.read(disk);
         disk.delete(StoreMetadata.PATH);
 
-        assertThat(StoreMetadataPatcher.open(disk, BackupTarget.open(target)).meta().features())
+        assertThat(StoreMetadataPatcher.open(disk, BackupTarget.open(target)).metadata().features())
                 .isEqualTo(lost.features());
     }
 
@@ -297,11 +298,11 @@ final class IncrementalBackupTest {
                             new FaultyObjectStore(() -> Instant.EPOCH), staging);
             try (CompressionFixture store = new CompressionFixture(live);
                     BackupTarget open =
-                            bucket.openOrCreate(store.store.engine().meta().storeId())) {
+                            bucket.openOrCreate(store.store.engine().metadata().storeId())) {
                 seen.faults().runBefore(Operation.OPEN, opens, () -> {});
                 seen.faults().runBefore(Operation.OPEN, 1, store::compress);
-                Backup.make(
-                        StoreFiles.of(seen, store.store.engine().meta()),
+                Backup.create(
+                        StoreFiles.of(seen, store.store.engine().metadata()),
                         open,
                         BackupListener.NONE,
                         () -> Instant.EPOCH);

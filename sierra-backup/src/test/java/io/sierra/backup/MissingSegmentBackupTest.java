@@ -37,33 +37,33 @@ final class MissingSegmentBackupTest extends MissingSegmentTestBase {
         assertThat(findings.getFirst().problem())
                 .contains(TestStore.dataFile(3), "its contents are unknown");
 
-        List<String> damages = new ArrayList<>();
+        List<String> corruptions = new ArrayList<>();
         UUID storeId = StoreMetadata.read(disk.disk()).storeId();
         try (BackupTarget target = BackupTarget.openOrCreate(new MemoryDevice(), storeId)) {
             BackupManifest made =
                     UncheckedBackup.make(
                                     StoreFiles.open(disk.disk()),
                                     target,
-                                    addingTo(damages),
+                                    addingTo(corruptions),
                                     InstantSource.system())
                             .manifest();
-            assertThat(made.damages()).hasSize(1);
+            assertThat(made.corruptions()).hasSize(1);
             assertThat(made.partitions())
                     .as("as far as they are known")
                     .extracting(BackupManifest.PartitionEnd::partitionId)
                     .containsExactly(0, 1, 2, FILLER);
         }
-        assertThat(damages).singleElement().asString().contains(TestStore.dataFile(3));
+        assertThat(corruptions).singleElement().asString().contains(TestStore.dataFile(3));
 
         assertThatThrownBy(() -> StatsReader.read(StoreFiles.open(disk.disk()), 1, _ -> {}))
                 .hasMessageContainingAll(TestStore.dataFile(3), "is missing", "verify");
     }
 
-    private static BackupListener addingTo(List<String> damages) {
+    private static BackupListener addingTo(List<String> corruptions) {
         return new BackupListener() {
             @Override
-            public void damaged(String problem) {
-                damages.add(problem);
+            public void onCorruption(String problem) {
+                corruptions.add(problem);
             }
         };
     }

@@ -33,7 +33,7 @@ final class OldBackupCompatibilityTest extends OldStoreCompatibilityTestBase {
                         .filter(event -> event.partitionSequence() < ends[event.partitionId()])
                         .toList();
         try (EventStore store = open(disk)) {
-            assertThat(eventsOf(store)).hasSize((int) manifest.events()).isEqualTo(old);
+            assertThat(eventsOf(store)).hasSize((int) manifest.sequenceCount()).isEqualTo(old);
             assertIndexesFind(store, old);
             appendMore(store, old);
         }

@@ -18,8 +18,8 @@ final class PartitionRemovalBackupTest extends PartitionRemovalTestBase {
     private BackupManifest backUp(MemoryDevice target, BackupListener listener) throws IOException {
         now = now.plusSeconds(1);
         try (BackupTarget backups =
-                BackupTarget.openOrCreate(target, store.engine().meta().storeId())) {
-            return Backup.make(StoreFiles.open(disk), backups, listener, () -> now).manifest();
+                BackupTarget.openOrCreate(target, store.engine().metadata().storeId())) {
+            return Backup.create(StoreFiles.open(disk), backups, listener, () -> now).manifest();
         }
     }
 
@@ -54,7 +54,7 @@ final class PartitionRemovalBackupTest extends PartitionRemovalTestBase {
         BackupListener swapping =
                 new BackupListener() {
                     @Override
-                    public void read(long lengthBytes) {
+                    public void onBytesRead(long lengthBytes) {
                         step(removal);
                     }
                 };

@@ -13,10 +13,10 @@ final class PinnedSegmentDeviceTest {
     void compressedSegment_keepsItsFormatInTheView() throws IOException {
         try (StoreFiles store = StoreFiles.open(CompressionFixture.compressedStore());
                 StoreFiles view = PinnedSegmentDevice.of(store, _ -> true);
-                DeviceFile file = view.device().openForReading(store.segment(0, 0).dataFile())) {
+                DeviceFile file = view.device().openForReading(store.segmentId(0, 0).dataFile())) {
             assertThat(file.isPacked()).isTrue();
-            assertThat(file.stored().size()).isLessThan(file.size());
-            assertThat(file.compression()).isNotNull();
+            assertThat(file.physicalFile().size()).isLessThan(file.size());
+            assertThat(file.compressedSegment()).isNotNull();
         }
     }
 }

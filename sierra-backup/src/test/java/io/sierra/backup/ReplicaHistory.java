@@ -69,18 +69,19 @@ public final class ReplicaHistory {
             BucketStore leader = store.engine().bucket(0);
             play(leader, history + ".");
             List<EncodedEntry> entries = new ArrayList<>();
-            leader.onAppended(entries::add);
+            leader.setAppendListener(entries::add);
             for (int i = 0; i < names.length(); i++) {
                 if (Character.isDigit(names.charAt(i))) {
                     ENTRIES.put(
                             names.charAt(i),
                             Objects.requireNonNull(
                                     leader.replicatedLogs()
-                                            .add(0, FrameKind.TERM_START, term, new byte[0])));
+                                            .appendControlEntry(
+                                                    0, FrameKind.TERM_START, term, new byte[0])));
                     continue;
                 }
                 var event = TestEventFactory.event(names.substring(i, i + 1), "payload");
-                assertThat(leader.stage(KEY, List.of(event), term, 0))
+                assertThat(leader.stageAppend(KEY, List.of(event), term, 0))
                         .isInstanceOf(AppendResult.Appended.class);
                 ENTRIES.put(names.charAt(i), entries.getLast());
             }
@@ -91,12 +92,12 @@ public final class ReplicaHistory {
         for (int i = 0; i < history.length(); i++) {
             switch (history.charAt(i)) {
                 case '.' -> {
-                    bucket.confirm(0, bucket.lastLogIndex(0));
+                    bucket.commit(0, bucket.lastLogIndex(0));
                     bucket.endBatch();
                 }
-                case '^' -> assertThat(bucket.replicatedLogs().promise(0, 5)).isTrue();
+                case '^' -> assertThat(bucket.replicatedLogs().promiseTerm(0, 5)).isTrue();
                 case '|' -> {
-                    bucket.endSegmentSoon(bucket.status().segments() - 1);
+                    bucket.requestSegmentRoll(bucket.status().segments() - 1);
                     bucket.runMaintenance();
                 }
                 default -> {
@@ -104,7 +105,7 @@ public final class ReplicaHistory {
                     assertThat(bucket.replicatedLogs().append(entry)).isTrue();
                     bucket.write();
                     bucket.sync();
-                    bucket.drainStaged((_, _) -> {});
+                    bucket.drainStagedLogEnds((_, _) -> {});
                 }
             }
         }
@@ -140,7 +141,7 @@ public final class ReplicaHistory {
         StoreFiles files = StoreFiles.of(disk, StoreMetadata.read(disk));
         RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), acceptLossAt, _ -> {});
         var _ =
-                RepairExecutor.carryOut(
+                RepairExecutor.execute(
                         files, plan, NOW, RestoreSettings.DEFAULT, BackupListener.NONE);
         return plan;
     }

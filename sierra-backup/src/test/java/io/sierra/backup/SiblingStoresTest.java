@@ -57,8 +57,8 @@ final class SiblingStoresTest {
 
     private Backup.Result backUp(MemoryDevice disk) throws IOException {
         StoreFiles files = StoreFiles.open(disk);
-        try (BackupTarget open = target.openOrCreate(files.meta().storeId())) {
-            return Backup.make(files, open, BackupListener.NONE, () -> Instant.EPOCH);
+        try (BackupTarget open = target.openOrCreate(files.metadata().storeId())) {
+            return Backup.create(files, open, BackupListener.NONE, () -> Instant.EPOCH);
         }
     }
 
@@ -83,7 +83,7 @@ final class SiblingStoresTest {
         append(other, 1);
 
         assertThatThrownBy(() -> backUp(other)).hasMessageContaining("use a new target");
-        assertThat(backUp(owner).manifest().events()).isEqualTo(append(owner, 0).size());
+        assertThat(backUp(owner).manifest().sequenceCount()).isEqualTo(append(owner, 0).size());
     }
 
     @Test
@@ -152,7 +152,7 @@ final class SiblingStoresTest {
                                 () -> cold.now,
                                 new ArchiveGracePeriod(Duration.ZERO, System::nanoTime));
                 clone.runDueCompaction();
-                archiver.moveWhatIsDue();
+                archiver.archiveDueSegments();
                 List<String> ofClone = cold.copies();
                 assertThat(ofClone).hasSize(2);
                 assertThat(cold.runArchiver().archivedSegments()).isEqualTo(2);

@@ -206,7 +206,7 @@ final class StoreSimulation {
         if (hasExpiry && !isRotten && random.nextBoolean()) {
             disk.writeBack(); // a backup must not have data that a power loss can drop
             if (random.nextBoolean()) {
-                backups.damageAndRepair(disk.memory());
+                backups.corruptAndRepair(disk.memory());
             }
             if (random.nextBoolean()) {
                 nowMillis++; // gives the backup a unique name
@@ -215,7 +215,7 @@ final class StoreSimulation {
             disk.writeBack();
         }
         isFaultFree = trouble == DiskFault.NONE;
-        damageFiles();
+        corruptFiles();
         disk.begin(trouble);
         EventStore store = open();
         if (store != null) {
@@ -238,7 +238,7 @@ final class StoreSimulation {
     }
 
     /** Corrupts frames and indexes together, because often only a rebuild finds corrupt frames. */
-    private void damageFiles() throws IOException {
+    private void corruptFiles() throws IOException {
         boolean isRotten = random.nextInt(10) == 0 && plantRot();
         if (random.nextInt(isRotten ? 2 : 8) == 0) {
             List<String> done =
@@ -309,8 +309,8 @@ final class StoreSimulation {
         return !disk.isDown()
                 && IntStream.range(0, partitioning.partitionCount())
                         .filter(id -> !model.isConcerned(id))
-                        .mapToObj(
-                                id -> store.engine().bucket(partitioning.bucketOf(id)).damageOf(id))
+                        .mapToObj(id ->
+                                store.engine().bucket(partitioning.bucketOf(id)).corruptionOf(id))
                         .anyMatch(
                                 reason -> reason != null && reason.endsWith("READ fails as told"));
     }
@@ -320,7 +320,7 @@ final class StoreSimulation {
         int failures = 0;
         for (Bucket bucket : store.engine().buckets()) {
             while (!(bucket.state() instanceof Bucket.Open)) {
-                requireRefusals(store, bucket.bucketId());
+                requireRejections(store, bucket.bucketId());
                 assertThat(background.stepRebuilding()).as("somebody rebuilds").isTrue();
                 String state = bucket.state().getClass().getSimpleName();
                 trace.note("bucket %d: %s", bucket.bucketId(), state);
@@ -332,7 +332,7 @@ final class StoreSimulation {
         }
     }
 
-    private void requireRefusals(EventStore store, int bucketId) {
+    private void requireRejections(EventStore store, int bucketId) {
         int partitionId = partitionOf(bucketId);
         Failure failure = Objects.requireNonNull(store.engine().failureOf(partitionId));
         assertThat(failure)
@@ -355,7 +355,7 @@ final class StoreSimulation {
         switch (random.nextInt(hasExpiry ? 24 : 18)) {
             case 0, 1 -> appendDirectly(store, bucketId);
             case 2 -> check(store);
-            case 3 -> sync(store.engine().bucket(bucketId), BucketStore::noteDurableEnd);
+            case 3 -> sync(store.engine().bucket(bucketId), BucketStore::writeDurableEndMarker);
             case 4, 5, 6 -> stepBackground();
             case 7 -> disk.changeRoom();
             case 8 -> erase(store, bucketId);
@@ -371,7 +371,7 @@ final class StoreSimulation {
         if (random.nextInt(3) == 0) {
             BucketStore bucket =
                     store.engine().bucket(random.nextInt(options.partitioning().bucketCount()));
-            bucket.endSegmentSoon(bucket.status().segments() - 1);
+            bucket.requestSegmentRoll(bucket.status().segments() - 1);
             maintain(bucket);
         }
         var _ = background.stepSealing();
@@ -433,7 +433,7 @@ final class StoreSimulation {
 
     /** Runs the maintenance that a server runs once a second. */
     private void maintain(BucketStore bucket) {
-        boolean hasDelayedBatch = bucket.waitsForRoom();
+        boolean hasDelayedBatch = bucket.isWaitingForDiskSpace();
         trace.note("look %d", bucket.bucketId());
         try {
             bucket.runMaintenance();
@@ -482,7 +482,10 @@ final class StoreSimulation {
         }
         if (order != null) {
             trace.note("order: %s", new String(order.payload(), StandardCharsets.UTF_8));
-            var _ = append(store, new Append(Tombstone.keyOf(partitionId), List.of(order)));
+            var _ =
+                    append(
+                            store,
+                            new Append(Tombstone.partitionKeyOf(partitionId), List.of(order)));
             check(store);
         }
     }
@@ -513,7 +516,7 @@ final class StoreSimulation {
         long hits = disk.hits();
         try {
             order =
-                    NewTombstone.of(
+                    NewTombstone.createErasure(
                             store.engine().reader(),
                             partitionId,
                             StreamId.of(some.streamId()),
@@ -533,7 +536,7 @@ final class StoreSimulation {
                 append(
                         store,
                         new Append(
-                                Tombstone.keyOf(partitionId),
+                                Tombstone.partitionKeyOf(partitionId),
                                 List.of(Objects.requireNonNull(order).event())));
     }
 
@@ -544,8 +547,8 @@ final class StoreSimulation {
         settle();
         disk.limitRoom(RESERVE_BYTES + random.nextLong(1 << 19));
         int buckets = options.partitioning().bucketCount();
-        for (int refusals = 0, i = 0; refusals < 3 * buckets && i < MAX_FILLING_APPENDS; i++) {
-            refusals +=
+        for (int rejections = 0, i = 0; rejections < 3 * buckets && i < MAX_FILLING_APPENDS; i++) {
+            rejections +=
                     append(store, nextAppend(random.nextInt(buckets)))
                                     instanceof AppendResult.Refused(Failure.DiskFull _)
                             ? 1
@@ -568,7 +571,8 @@ final class StoreSimulation {
                                 append(
                                         store,
                                         new Append(
-                                                Tombstone.keyOf(partitionId), List.of(tombstone))))
+                                                Tombstone.partitionKeyOf(partitionId),
+                                                List.of(tombstone))))
                         .as("tombstone on a full disk")
                         .isInstanceOf(AppendResult.Appended.class);
             }
@@ -622,7 +626,7 @@ final class StoreSimulation {
         long hits = disk.hits();
         AppendResult result = store.append(append.key(), append.events());
         checkResult(append, result, bucket, hits);
-        if (bucket.failure() == null && !bucket.waitsForRoom()) {
+        if (bucket.failure() == null && !bucket.isWaitingForDiskSpace()) {
             partitionsOf(bucket).forEach(model::acknowledge);
             partitionsOf(bucket).forEach(model::sync);
         } else {
@@ -632,7 +636,8 @@ final class StoreSimulation {
     }
 
     private void noteVisible(BucketStore bucket) {
-        partitionsOf(bucket).forEach(id -> model.acknowledgeBefore(id, bucket.watermark(id).end()));
+        partitionsOf(bucket)
+                .forEach(id -> model.acknowledgeBefore(id, bucket.watermark(id).endSequence()));
     }
 
     /** Appends a batch as a server does, and syncs either before or after the results. */
@@ -642,7 +647,8 @@ final class StoreSimulation {
             Append append = nextAppend(bucketId);
             long hits = disk.hits();
             AppendResult result =
-                    bucket.stage(append.key(), append.events(), BucketStore.ALONE_TERM, nowMillis);
+                    bucket.stageAppend(
+                            append.key(), append.events(), BucketStore.ALONE_TERM, nowMillis);
             checkResult(append, result, bucket, hits);
         }
         disk.takeRoomBeforeAWrite();
@@ -657,10 +663,10 @@ final class StoreSimulation {
             noteVisible(bucket);
             return;
         }
-        bucket.drainStaged(bucket::confirm);
+        bucket.drainStagedLogEnds(bucket::commit);
         bucket.endBatch();
         assertThat(bucket.failure()).isNull();
-        if (bucket.waitsForRoom()) {
+        if (bucket.isWaitingForDiskSpace()) {
             trace.note("batch waits for room");
             assertThat(disk.isShortOfSpace()).isTrue();
             noteVisible(bucket);
@@ -669,7 +675,7 @@ final class StoreSimulation {
         partitionsOf(bucket)
                 .forEach(id -> {
                     model.acknowledge(id);
-                    bucket.watermark(id).handOver();
+                    bucket.watermark(id).releaseOwnership();
                 });
         if (syncPolicy == SyncPolicy.ALWAYS) {
             partitionsOf(bucket).forEach(model::sync);
@@ -726,7 +732,7 @@ final class StoreSimulation {
                 yield true;
             }
             case Failure.PartitionFailed _ -> {
-                assertThat(bucket.damageOf(partitionId)).isNotNull();
+                assertThat(bucket.corruptionOf(partitionId)).isNotNull();
                 model.lose(partitionId);
                 yield true;
             }
@@ -749,7 +755,7 @@ final class StoreSimulation {
         settle();
         for (int id = 0; id < options.partitioning().partitionCount(); id++) {
             BucketStore bucket = store.engine().bucket(options.partitioning().bucketOf(id));
-            if (bucket.failure() == null && bucket.damageOf(id) == null) {
+            if (bucket.failure() == null && bucket.corruptionOf(id) == null) {
                 requireWritable(store, id);
             }
             settle();

@@ -11,7 +11,7 @@ public final class UncheckedBackup {
     public static Backup.Result make(
             StoreFiles store, BackupTarget target, BackupListener listener, InstantSource clock)
             throws IOException {
-        return Backup.make(
+        return Backup.create(
                 store,
                 new CommitKnowledge.SingleServer(),
                 target,

@@ -47,14 +47,14 @@ final class UncommittedEntryBackupTest {
 
     private final MemoryDevice target = new MemoryDevice();
 
-    private static CommitKnowledge confirmed(long end) {
+    private static CommitKnowledge committed(long end) {
         return new CommitKnowledge.CurrentNode(List.of(end));
     }
 
     private Backup.Result backUp(MemoryDevice disk, CommitKnowledge commits) throws IOException {
         StoreFiles files = StoreFiles.of(disk, StoreMetadata.read(disk));
-        try (BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
-            return Backup.make(files, commits, open, BackupListener.NONE, () -> Instant.EPOCH);
+        try (BackupTarget open = BackupTarget.openOrCreate(target, files.metadata().storeId())) {
+            return Backup.create(files, commits, open, BackupListener.NONE, () -> Instant.EPOCH);
         }
     }
 
@@ -72,7 +72,7 @@ final class UncommittedEntryBackupTest {
             RepairPlan plan =
                     RepairPlanner.plan(files, Optional.of(open), Optional.empty(), _ -> {});
             var _ =
-                    RepairExecutor.carryOut(
+                    RepairExecutor.execute(
                             files,
                             plan,
                             ReplicaHistory.NOW,
@@ -93,19 +93,19 @@ final class UncommittedEntryBackupTest {
 
     private static void stage(BucketStore bucket, PartitionKey key, NewEvent... events)
             throws IOException {
-        var _ = bucket.stage(key, List.of(events), /* term= */ 5, 0);
+        var _ = bucket.stageAppend(key, List.of(events), /* term= */ 5, 0);
         bucket.write();
         bucket.sync();
-        bucket.drainStaged((_, _) -> {});
+        bucket.drainStagedLogEnds((_, _) -> {});
     }
 
     private static void stageErasureOfA(EventStore store) throws IOException {
         NewTombstone erasure =
-                NewTombstone.of(
+                NewTombstone.createErasure(
                         store.engine().reader(), 0, StreamId.of("a"), KEY, 1, 0, 0, null, null);
         stage(
                 store.engine().bucket(0),
-                Tombstone.keyOf(0),
+                Tombstone.partitionKeyOf(0),
                 Objects.requireNonNull(erasure).event());
     }
 
@@ -128,7 +128,7 @@ final class UncommittedEntryBackupTest {
         Backup.Result backup = backUp(replicaAfter(history), STOPPED);
 
         assertThat(backup.omittedEntries()).isEqualTo(omitted);
-        assertThat(backup.manifest().events()).isEqualTo(events.length());
+        assertThat(backup.manifest().sequenceCount()).isEqualTo(events.length());
         MemoryDevice restored = restore(backup);
         assertThat(PendingRewind.readAll(restored).getFirst().ends())
                 .containsEntry(0, (long) events.length());
@@ -142,7 +142,7 @@ final class UncommittedEntryBackupTest {
             ReplicaHistory.play(store.engine().bucket(0), "a.bc.");
 
             assertThat(eventsIn(restore(backUp(disk.copy(), STOPPED)))).isEqualTo("a");
-            assertThat(eventsIn(restore(backUp(disk.copy(), confirmed(3))))).isEqualTo("abc");
+            assertThat(eventsIn(restore(backUp(disk.copy(), committed(3))))).isEqualTo("abc");
         }
     }
 
@@ -166,7 +166,7 @@ final class UncommittedEntryBackupTest {
     @Test
     void tombstone_appliesOnlyOnceItIsCommitted() throws IOException {
         MemoryDevice disk = replicaAfter("^ab.");
-        Backup.Result earlier = backUp(disk, confirmed(2));
+        Backup.Result earlier = backUp(disk, committed(2));
         try (EventStore store = TestStores.openReplica(disk, OPTIONS)) {
             stageErasureOfA(store);
         }
@@ -178,7 +178,7 @@ final class UncommittedEntryBackupTest {
         assertThat(eventsIn(restore(partial))).isEqualTo("ab");
 
         var _ = ReplicaHistory.eventsAfter(disk, ".");
-        backUp(disk, confirmed(3));
+        backUp(disk, committed(3));
 
         assertThat(eventsIn(restore(earlier))).startsWith("-b");
         assertThat(eventsIn(restore(partial))).startsWith("-b");
@@ -190,8 +190,8 @@ final class UncommittedEntryBackupTest {
         try (EventStore store = TestStores.openReplica(disk, OPTIONS)) {
             stageErasureOfA(store);
         }
-        Backup.Result omitting = backUp(disk, confirmed(2));
-        Backup.Result including = backUp(disk, confirmed(3));
+        Backup.Result omitting = backUp(disk, committed(2));
+        Backup.Result including = backUp(disk, committed(3));
 
         assertThat(including.manifest().segments()).isEqualTo(omitting.manifest().segments());
         assertThat(eventsIn(restore(omitting))).startsWith("-b");
@@ -203,7 +203,7 @@ final class UncommittedEntryBackupTest {
         Backup.Result partial = backUp(disk, STOPPED);
         var _ = ReplicaHistory.eventsAfter(disk, "bc.");
 
-        assertThat(eventsIn(restore(backUp(disk, confirmed(3))))).isEqualTo("abc");
+        assertThat(eventsIn(restore(backUp(disk, committed(3))))).isEqualTo("abc");
         assertThat(eventsIn(restore(partial))).isEqualTo("a");
     }
 
@@ -216,7 +216,7 @@ final class UncommittedEntryBackupTest {
         }
         var _ = ReplicaHistory.eventsAfter(restored, "bc.");
 
-        assertThat(eventsIn(restore(backUp(restored, confirmed(3))))).isEqualTo("abc");
+        assertThat(eventsIn(restore(backUp(restored, committed(3))))).isEqualTo("abc");
     }
 
     @Test
@@ -228,7 +228,7 @@ final class UncommittedEntryBackupTest {
             end = store.end();
         }
 
-        assertThat(eventsIn(restore(backUp(restored, confirmed(end))))).isEqualTo("ab");
+        assertThat(eventsIn(restore(backUp(restored, committed(end))))).isEqualTo("ab");
     }
 
     @Test
@@ -250,8 +250,8 @@ final class UncommittedEntryBackupTest {
             throws IOException {
         MemoryDevice disk = replicaAfter("^a.xyz");
         backUp(disk, STOPPED);
-        Backup.Result backup = backUp(disk, confirmed(restoredEnd));
-        backUp(disk, confirmed(4));
+        Backup.Result backup = backUp(disk, committed(restoredEnd));
+        backUp(disk, committed(4));
         MemoryDevice restored = restore(backup);
         FrameScanner scanner = new FrameScanner(disk);
         SegmentId segment = scanner.segments(0).getLast();
@@ -284,7 +284,7 @@ final class UncommittedEntryBackupTest {
 
         Backup.Result backup = backUp(disk, STOPPED);
 
-        assertThat(backup.manifest().damages()).isNotEmpty();
+        assertThat(backup.manifest().corruptions()).isNotEmpty();
         assertThat(backup.omittedEntries()).isEqualTo(2);
         assertThat(backUp(restore(backup), STOPPED).omittedEntries()).isZero();
     }
@@ -292,15 +292,15 @@ final class UncommittedEntryBackupTest {
     @Test
     void partialBackup_replacesABackupThatEndsNoLater() throws IOException {
         MemoryDevice disk = replicaAfter("^a.");
-        String complete = backUp(disk, confirmed(1)).manifest().id();
+        String complete = backUp(disk, committed(1)).manifest().id();
         String equal = backUp(disk, STOPPED).manifest().id();
         var _ = ReplicaHistory.eventsAfter(disk, "bc.");
         String longer = backUp(disk, STOPPED).manifest().id();
 
         try (BackupTarget open = BackupTarget.open(target)) {
             RecoveryPoints points = new RecoveryPoints(open);
-            assertThat(points.startIdOf(Optional.empty())).isEqualTo(longer);
-            assertThat(points.skippedPartialId(Optional.empty())).isEmpty();
+            assertThat(points.baseBackupIdFor(Optional.empty())).isEqualTo(longer);
+            assertThat(points.skippedPartialBackupId(Optional.empty())).isEmpty();
             assertThat(new BackupPruner(open).prune(OptionalInt.of(2))).containsExactly(complete);
             assertThat(new BackupPruner(open).prune(OptionalInt.of(1))).containsExactly(equal);
         }
@@ -310,15 +310,15 @@ final class UncommittedEntryBackupTest {
     void partialBackup_replacesNoBackupThatEndsLater() throws IOException {
         MemoryDevice disk = replicaAfter("^a.bc");
         String first = backUp(disk, STOPPED).manifest().id();
-        String complete = backUp(disk, confirmed(3)).manifest().id();
+        String complete = backUp(disk, committed(3)).manifest().id();
         String older = backUp(disk, STOPPED).manifest().id();
         String newest = backUp(disk, STOPPED).manifest().id();
 
         try (BackupTarget open = BackupTarget.open(target)) {
             RecoveryPoints points = new RecoveryPoints(open);
-            assertThat(points.startIdOf(Optional.empty())).isEqualTo(complete);
-            assertThat(points.startIdOf(Optional.of(ReplicaHistory.NOW))).isEqualTo(complete);
-            assertThat(points.skippedPartialId(Optional.empty())).contains(newest);
+            assertThat(points.baseBackupIdFor(Optional.empty())).isEqualTo(complete);
+            assertThat(points.baseBackupIdFor(Optional.of(ReplicaHistory.NOW))).isEqualTo(complete);
+            assertThat(points.skippedPartialBackupId(Optional.empty())).contains(newest);
             assertThat(new BackupPruner(open).prune(OptionalInt.of(1)))
                     .containsExactly(first, older);
         }

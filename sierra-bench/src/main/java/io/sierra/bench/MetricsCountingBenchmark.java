@@ -36,13 +36,13 @@ public class MetricsCountingBenchmark {
                             1,
                             new StateMemoryBudget(/* memoryBytes= */ 0),
                             /* subscriptions= */ () -> 0)
-                    .loop(0);
+                    .eventLoopMetrics(0);
 
     @Benchmark
     public void count() {
         long start = System.nanoTime();
-        metrics.onInput(REQUEST_BYTES);
-        metrics.onFinished(0, System.nanoTime() - start, /* failed= */ false);
-        metrics.onOutput(REPLY_BYTES);
+        metrics.onBytesReceived(REQUEST_BYTES);
+        metrics.onCommandFinished(0, System.nanoTime() - start, /* failed= */ false);
+        metrics.onBytesSent(REPLY_BYTES);
     }
 }

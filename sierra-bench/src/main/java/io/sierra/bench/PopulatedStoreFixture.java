@@ -100,7 +100,7 @@ final class PopulatedStoreFixture implements AutoCloseable {
         }
         bucket.write();
         bucket.sync();
-        bucket.drainStaged(bucket::confirm);
+        bucket.drainStagedLogEnds(bucket::commit);
         bucket.endBatch();
     }
 
@@ -115,7 +115,7 @@ final class PopulatedStoreFixture implements AutoCloseable {
                         NewEvent.NOW,
                         new byte[PAYLOAD_BYTES],
                         new byte[0]);
-        while (bucket.stage(key, List.of(event), BucketStore.ALONE_TERM, 0)
+        while (bucket.stageAppend(key, List.of(event), BucketStore.ALONE_TERM, 0)
                 instanceof AppendResult.Refused(Failure failure)) {
             if (!(failure instanceof Failure.MailboxFull)) {
                 throw new IllegalStateException(failure.toString());

@@ -71,7 +71,7 @@ final class BackupRequestResponder {
     private void answer(String id, Optional<List<Long>> ends) throws IOException {
         try {
             if (ends.isPresent() && files.isPending(id)) {
-                files.reply(id, ends.get());
+                files.writeReply(id, ends.get());
             }
         } finally {
             files.deleteRequest(id);

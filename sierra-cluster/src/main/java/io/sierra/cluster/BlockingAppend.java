@@ -18,14 +18,14 @@ public final class BlockingAppend extends AppendRequest {
     }
 
     /** Appends events and waits for the result. */
-    public static AppendResult to(Node node, Command.Write command) {
+    public static AppendResult append(Node node, Command.Write command) {
         BlockingAppend append = new BlockingAppend(command);
         Failure rejection = node.offer(append);
         return rejection == null ? append.result.join() : new Refused(rejection);
     }
 
     /** Submits all appends before waiting for any result, so that they share disk syncs. */
-    public static List<AppendResult> allTo(Node node, List<? extends Command.Write> commands) {
+    public static List<AppendResult> appendAll(Node node, List<? extends Command.Write> commands) {
         List<BlockingAppend> appends = commands.stream().map(BlockingAppend::new).toList();
         for (BlockingAppend append : appends) {
             Failure rejection = node.offer(append);
@@ -40,7 +40,7 @@ public final class BlockingAppend extends AppendRequest {
         INSTANCE;
 
         @Override
-        public void completed(AppendRequest request, AppendResult result) {
+        public void onCompleted(AppendRequest request, AppendResult result) {
             ((BlockingAppend) request).result.complete(result);
         }
 

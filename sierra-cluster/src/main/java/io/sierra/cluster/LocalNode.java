@@ -5,7 +5,7 @@ import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.commit.WatchListener;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.config.ClusterOptions;
-import io.sierra.cluster.consistency.ConsistentSnapshot;
+import io.sierra.cluster.consistency.ConsistentCut;
 import io.sierra.cluster.manager.NodeRuntime;
 import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.node.ClusterNode;
@@ -95,23 +95,23 @@ public final class LocalNode implements Node {
         if (clusterOptions == null) {
             this.reader = NodeReader.standalone(store.reader());
             this.commits = newCommitPublisher(WatchListener.NONE);
-            store.onDamage(new CorruptionHandler(/* known= */ null));
+            store.setCorruptionListener(new CorruptionHandler(/* known= */ null));
             this.cluster = null;
             this.writePath =
                     new StandaloneWritePath(
-                            options, store, device, commits::publishBatch, deadlines);
+                            options, store, device, commits::publishBatchCommitted, deadlines);
         } else {
             SharedComponents shared = SharedComponents.create(clusterOptions, store, device, ages);
             this.reader = shared.remote().reader();
-            this.commits = newCommitPublisher(shared.remote().watched());
-            store.onDamage(new CorruptionHandler(shared.remote().known()));
+            this.commits = newCommitPublisher(shared.remote().watchedPartitions());
+            store.setCorruptionListener(new CorruptionHandler(shared.remote().metadataCache()));
             this.cluster =
                     new ClusterNode(
                             options,
                             store,
                             device,
                             shared,
-                            commits::publishBatch,
+                            commits::publishBatchCommitted,
                             deadlines,
                             zone,
                             clone,
@@ -120,7 +120,7 @@ public final class LocalNode implements Node {
             cluster.cloneService().start();
         }
         for (Bucket bucket : store.buckets()) {
-            bucket.onChange(() -> commits.publishLoaded(bucket.bucketId()));
+            bucket.setStateListener(() -> commits.publishBucketLoaded(bucket.bucketId()));
         }
         this.storeStatus =
                 new LocalStoreStatus(
@@ -194,7 +194,7 @@ public final class LocalNode implements Node {
             throws IOException {
         try {
             if (options.cluster() == null) {
-                DirectoryRole.requireMayRunAlone(device);
+                DirectoryRole.requireMayRunStandalone(device);
             } else {
                 DirectoryRole.requireMayRunInCluster(device);
             }
@@ -250,7 +250,7 @@ public final class LocalNode implements Node {
     public PartitionKeyRule keyRule() {
         return cluster != null && cluster.isAwaitingFirstJoin()
                 ? PartitionKeyRule.UNKNOWN
-                : store.keyRule();
+                : store.partitionKeyRule();
     }
 
     @Override
@@ -261,7 +261,7 @@ public final class LocalNode implements Node {
     @Override
     public RestoreState restoreState() {
         RestoreState state = store.restoreState().state();
-        return cluster == null && state.awaitsReplicas() ? state.endingReplicaWait() : state;
+        return cluster == null && state.awaitsReplicas() ? state.withReplicaWaitEnded() : state;
     }
 
     @Override
@@ -300,7 +300,7 @@ public final class LocalNode implements Node {
     @Override
     public void readIndex(int partitionId, ReadIndexCallback receiver) {
         if (cluster == null) {
-            receiver.found(reader.watermark(partitionId), null);
+            receiver.onResult(reader.watermark(partitionId), null);
         } else {
             cluster.readIndex(partitionId, receiver);
         }
@@ -314,11 +314,11 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public ConsistentSnapshot takeCut(boolean skipsUnavailable) throws IOException {
-        ConsistentSnapshot cut =
+    public ConsistentCut takeCut(boolean skipsUnavailable) throws IOException {
+        ConsistentCut cut =
                 cluster == null
-                        ? ConsistentSnapshot.ofSingleServer(
-                                store.meta(), this::watermarks, store::features)
+                        ? ConsistentCut.ofSingleServer(
+                                store.metadata(), this::watermarks, store::features)
                         : cluster.takeCut(skipsUnavailable);
         return skipsUnavailable ? cut.withoutUnavailablePartitions(this::failureOf) : cut;
     }
@@ -387,12 +387,12 @@ public final class LocalNode implements Node {
             if (known != null) {
                 known.onOffline(partitionId, reader.watermark(partitionId));
             }
-            commits.publishBatch(partitioning().bucketOf(partitionId));
+            commits.publishBatchCommitted(partitioning().bucketOf(partitionId));
         }
 
         @Override
-        public void onDamagedFrame(int bucketId, long frameLocation) {
-            maintenance.onDamagedFrame(bucketId, frameLocation);
+        public void onCorruptFrame(int bucketId, long frameLocation) {
+            maintenance.onCorruptFrame(bucketId, frameLocation);
         }
     }
 
@@ -436,7 +436,8 @@ public final class LocalNode implements Node {
             } else if (layout == null) {
                 store.close();
             } else {
-                store.closeWithLayout(layout.partitionCount(), layout.segmentSizeBytes());
+                store.closeAndRecreateWithLayout(
+                        layout.partitionCount(), layout.segmentSizeBytes());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

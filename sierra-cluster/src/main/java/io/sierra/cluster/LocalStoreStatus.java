@@ -82,13 +82,13 @@ final class LocalStoreStatus implements StoreStatus {
     @Override
     public BackPressureCounts backPressureCounts() {
         BackPressureCounts total = new BackPressureCounts();
-        buckets.forEach(bucket -> total.add(bucket.backPressure()));
+        buckets.forEach(bucket -> total.add(bucket.backPressureCounts()));
         return total;
     }
 
     @Override
     public void onSync(LongConsumer listener) {
-        buckets.forEach(bucket -> bucket.onSync(listener));
+        buckets.forEach(bucket -> bucket.setSyncListener(listener));
     }
 
     @Override
@@ -113,7 +113,7 @@ final class LocalStoreStatus implements StoreStatus {
 
     @Override
     public ReplicaCopyProgress.Reading replicaCopyProgress() {
-        return store.bulkWrites().copies().read();
+        return store.diskSpaceGate().replicaCopyProgress().read();
     }
 
     @Override
@@ -136,7 +136,9 @@ final class LocalStoreStatus implements StoreStatus {
         try {
             return List.of(
                     new NodeErasureStatus(
-                            0, LocalErasureReporter.of(store, streamId), /* problem= */ ""));
+                            0,
+                            LocalErasureReporter.erasureStatus(store, streamId),
+                            /* problem= */ ""));
         } catch (IOException e) {
             return List.of(NodeErasureStatus.unknown(0, e));
         }
@@ -151,7 +153,7 @@ final class LocalStoreStatus implements StoreStatus {
     public boolean hasTooManyTombstones(int partitionId) {
         return buckets.get(store.partitioning().bucketOf(partitionId)).state()
                         instanceof Bucket.Open(BucketStore open)
-                && open.hasTooManyOrders();
+                && open.hasTooManyTombstones();
     }
 
     @Override
@@ -163,19 +165,22 @@ final class LocalStoreStatus implements StoreStatus {
     public long endSequenceOlderThan(int partitionId, Duration age) throws IOException {
         long end =
                 cluster == null
-                        ? ages.agedEnd(partitionId, age)
-                        : cluster.controlService().agedEnd(partitionId, age);
+                        ? ages.endSequenceOlderThan(partitionId, age)
+                        : cluster.controlService().endSequenceOlderThan(partitionId, age);
         return Math.min(end, node.reader().watermark(partitionId));
     }
 
     @Override
     public Map<Integer, Long> clockJumpMillisByNode() {
         Map<Integer, Long> jumps = new TreeMap<>();
-        jumps.put(cluster == null ? -1 : cluster.nodeIndex(), ages.watch().jumpMillis());
+        jumps.put(
+                cluster == null ? -1 : cluster.nodeIndex(), ages.clockJumpDetector().jumpMillis());
         if (cluster != null) {
             for (ClusterStatus.Member member : cluster.status().nodes()) {
                 if (member.isUp() && member.index() != cluster.nodeIndex()) {
-                    jumps.put(member.index(), cluster.controlService().clockJumpOn(member.index()));
+                    jumps.put(
+                            member.index(),
+                            cluster.controlService().fetchClockJumpMillis(member.index()));
                 }
             }
         }
@@ -239,15 +244,15 @@ final class LocalStoreStatus implements StoreStatus {
                 case Bucket.Failed _ -> failed++;
                 case Bucket.Open _ -> {}
             }
-            readBytes += bucket.progress().readBytes();
-            plannedBytes += bucket.progress().plannedBytes();
+            readBytes += bucket.loadingProgress().readBytes();
+            plannedBytes += bucket.loadingProgress().plannedBytes();
         }
         String state = failed > 0 ? "failed" : loading > 0 ? "running" : "off";
         return new NodeStatus.IndexRebuild(state, loading + failed, readBytes, plannedBytes);
     }
 
     private NodeStatus.Mappings mappings() {
-        MappingCache.Counters counters = store.mappings();
+        MappingCache.Counters counters = store.mappingCounters();
         return new NodeStatus.Mappings(
                 counters.mappings(),
                 options.store().maxMappings(),
@@ -262,13 +267,15 @@ final class LocalStoreStatus implements StoreStatus {
                     notOpen(
                             bucketId,
                             "loading",
-                            "missing indexes are being rebuilt, " + loading.percent() + " % done");
+                            "missing indexes are being rebuilt, "
+                                    + loading.percentComplete()
+                                    + " % done");
             case Bucket.Failed(String reason) -> notOpen(bucketId, "failed", reason);
         };
     }
 
     private NodeStatus.BucketStatus notOpen(int bucketId, String state, String reason) {
-        int segments = buckets.get(bucketId).recoveredSegments();
+        int segments = buckets.get(bucketId).recoveredSegmentCount();
         return new NodeStatus.BucketStatus(
                 bucketId, state, reason, recoveryOf(bucketId), segments, 0, 0, 0, 0);
     }

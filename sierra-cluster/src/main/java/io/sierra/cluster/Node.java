@@ -1,7 +1,7 @@
 package io.sierra.cluster;
 
 import io.sierra.cluster.commit.CommitPublisher;
-import io.sierra.cluster.consistency.ConsistentSnapshot;
+import io.sierra.cluster.consistency.ConsistentCut;
 import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.routing.ReadIndexCallback;
@@ -75,7 +75,7 @@ public interface Node extends AutoCloseable {
      * @param skipsUnavailable whether a partition that is loading or has no leader gets the end -1,
      *     and an offline partition the end -2
      */
-    ConsistentSnapshot takeCut(boolean skipsUnavailable) throws IOException;
+    ConsistentCut takeCut(boolean skipsUnavailable) throws IOException;
 
     /** Returns why a partition is unreadable (offline, loading, nonexistent), or null. */
     @Nullable Failure failureOf(int partitionId);

@@ -61,15 +61,15 @@ public final class NodeMaintenance {
         scrubber = started;
         ClusterNode member = cluster.get();
         if (member != null) {
-            member.startHealing(scrub.doubt(), started::onConfirmed);
+            member.startHealing(scrub.doubt(), started::onCorruptionConfirmed);
         }
     }
 
     /** Passes corruption that a read has found to the scrub. */
-    void onDamagedFrame(int bucketId, long frameLocation) {
+    void onCorruptFrame(int bucketId, long frameLocation) {
         SegmentScrubber running = scrubber;
         if (running != null) {
-            running.onDamagedFrame(bucketId, frameLocation);
+            running.onCorruptFrame(bucketId, frameLocation);
         }
     }
 

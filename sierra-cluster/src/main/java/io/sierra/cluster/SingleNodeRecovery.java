@@ -50,7 +50,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
      */
     public record Partition(int id, long events, long laterEntries) {
         /** Returns true if the node stores any data of the partition. */
-        public boolean isHere() {
+        public boolean hasLocalData() {
             return events > 0 || laterEntries > 0;
         }
     }
@@ -119,8 +119,8 @@ public final class SingleNodeRecovery implements AutoCloseable {
             partitions.add(
                     new Partition(
                             id,
-                            bucket.watermark(id).end(),
-                            bucket.lastLogIndex(id) - bucket.confirmedLogIndex(id)));
+                            bucket.watermark(id).endSequence(),
+                            bucket.lastLogIndex(id) - bucket.committedLogIndex(id)));
         }
         return partitions;
     }
@@ -129,11 +129,12 @@ public final class SingleNodeRecovery implements AutoCloseable {
      * Returns the assigned nodes of each partition whose local copy may be outdated or absent. The
      * result is empty if the {@link #nodeIndex} is unknown.
      */
-    public SortedMap<Integer, List<Integer>> heldElsewhere() throws IOException {
-        return identity == null ? new TreeMap<>() : heldElsewhere(identity);
+    public SortedMap<Integer, List<Integer>> assignedNodesOfStalePartitions() throws IOException {
+        return identity == null ? new TreeMap<>() : assignedNodesOfStalePartitions(identity);
     }
 
-    private SortedMap<Integer, List<Integer>> heldElsewhere(NodeIdentity self) throws IOException {
+    private SortedMap<Integer, List<Integer>> assignedNodesOfStalePartitions(NodeIdentity self)
+            throws IOException {
         int count = store.partitioning().partitionCount();
         ClusterSize size = ClusterSize.read(device, self, new ClusterSize.Wanted(0, 0));
         SortedMap<Integer, List<Integer>> elsewhere = new TreeMap<>();
@@ -157,7 +158,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
                             .voters()
                             .contains(new Member(self.nodeIndex(), self.incarnation()));
             if (!isVoter
-                    || removed.of(id) != null
+                    || removed.removalOf(id) != null
                     || !placement.replicasOf(id).contains(self.nodeIndex())) {
                 elsewhere.put(id, placement.replicasOf(id));
             }
@@ -166,14 +167,14 @@ public final class SingleNodeRecovery implements AutoCloseable {
     }
 
     /** Returns the ids of the partitions that are offline because of corruption. */
-    public List<Integer> damagedPartitions() {
-        List<Integer> damaged = new ArrayList<>();
+    public List<Integer> corruptPartitions() {
+        List<Integer> corrupted = new ArrayList<>();
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
             if (store.failureOf(id) != null) {
-                damaged.add(id);
+                corrupted.add(id);
             }
         }
-        return damaged;
+        return corrupted;
     }
 
     /** Makes the node start independently from now on. Can be repeated after a crash. */
@@ -188,7 +189,9 @@ public final class SingleNodeRecovery implements AutoCloseable {
     private Map<Integer, Long> committedEnds() {
         Map<Integer, Long> ends = new TreeMap<>();
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
-            ends.put(id, store.bucket(store.partitioning().bucketOf(id)).watermark(id).end());
+            ends.put(
+                    id,
+                    store.bucket(store.partitioning().bucketOf(id)).watermark(id).endSequence());
         }
         return ends;
     }

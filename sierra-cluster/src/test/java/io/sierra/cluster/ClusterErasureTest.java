@@ -71,7 +71,7 @@ final class ClusterErasureTest {
                                 && node.failureOf(partitionId) == null);
         NewTombstone tombstone =
                 Objects.requireNonNull(
-                        NewTombstone.of(
+                        NewTombstone.createErasure(
                                 node.reader(),
                                 partitionId,
                                 CUSTOMER,

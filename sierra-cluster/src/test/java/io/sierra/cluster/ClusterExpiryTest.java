@@ -67,7 +67,7 @@ final class ClusterExpiryTest {
         int id = partitionId(node);
         NewTombstone tombstone =
                 Objects.requireNonNull(
-                        ExpiryTombstoneFactory.trim(
+                        ExpiryTombstoneFactory.createTrim(
                                 node.reader(),
                                 id,
                                 stream,

@@ -69,8 +69,8 @@ final class ClusterTest {
                 assertThat(result)
                         .isInstanceOfSatisfying(
                                 AppendResult.Refused.class,
-                                refused ->
-                                        assertThat(refused.failure())
+                                rejected ->
+                                        assertThat(rejected.failure())
                                                 .isInstanceOfSatisfying(
                                                         Failure.WrongExpectedVersion.class,
                                                         wrong ->
@@ -175,6 +175,6 @@ final class ClusterTest {
     }
 
     private static long eventsOf(LocalNode node) {
-        return node.storeStatus().summary().events();
+        return node.storeStatus().summary().committedEventCount();
     }
 }

@@ -43,7 +43,7 @@ final class DisasterRecoveryTest {
             growFrom(3, 5, cluster);
             append(cluster.node(0));
             awaitEvents(cluster, 2 * STREAMS, 0, 1, 2);
-            await(cluster, p -> p.lastIndex() < 0 || p.lastIndex() == p.confirmedIndex(), 0, 1, 2);
+            await(cluster, p -> p.lastIndex() < 0 || p.lastIndex() == p.committedIndex(), 0, 1, 2);
             List<Integer> stalled =
                     status(cluster.node(0)).partitions().stream()
                             .filter(p -> p.voters().containsAll(List.of(3, 4)))
@@ -122,7 +122,7 @@ final class DisasterRecoveryTest {
             cluster.stop(4);
             try (SingleNodeRecovery recovery =
                     SingleNodeRecovery.open(cluster.options(4).directory())) {
-                assertThat(recovery.heldElsewhere()).isEmpty();
+                assertThat(recovery.assignedNodesOfStalePartitions()).isEmpty();
             }
             append(cluster.start(4));
             awaitEvents(cluster, 4 * STREAMS, 0, 3, 4);
@@ -138,7 +138,7 @@ final class DisasterRecoveryTest {
                     .containsExactly(List.of(0, 1, 2), List.of(3, 4, 5));
             append(cluster.node(0));
             awaitEvents(cluster, 2 * STREAMS, 0, 3);
-            await(cluster, p -> p.lastIndex() < 0 || p.lastIndex() == p.confirmedIndex(), 3);
+            await(cluster, p -> p.lastIndex() < 0 || p.lastIndex() == p.committedIndex(), 3);
             cluster.stop(4);
             cluster.stop(5);
             awaitMembers(cluster, 0, 1, 2, 3);
@@ -206,7 +206,7 @@ final class DisasterRecoveryTest {
             IntStream.range(0, 3).forEach(cluster::stop);
             try (SingleNodeRecovery recovery =
                     SingleNodeRecovery.open(cluster.options(1).directory())) {
-                assertThat(recovery.heldElsewhere().keySet())
+                assertThat(recovery.assignedNodesOfStalePartitions().keySet())
                         .isNotEmpty()
                         .containsExactlyElementsOf(
                                 partitions.stream()
@@ -233,11 +233,12 @@ final class DisasterRecoveryTest {
             try (Device device = FileDevice.open(data)) {
                 UUID clusterId = NodeIdentity.read(device).clusterId();
                 RemovedReplicas removed = new RemovedReplicas();
-                removed.set(0, new RemovedReplicas.Removal(/* configurationIndex= */ 1_000, term));
+                removed.setRemoval(
+                        0, new RemovedReplicas.Removal(/* configurationIndex= */ 1_000, term));
                 removed.save(device, clusterId);
             }
             try (SingleNodeRecovery recovery = SingleNodeRecovery.open(data)) {
-                assertThat(recovery.heldElsewhere()).containsOnlyKeys(0);
+                assertThat(recovery.assignedNodesOfStalePartitions()).containsOnlyKeys(0);
             }
 
             cluster.start(0);
@@ -264,7 +265,7 @@ final class DisasterRecoveryTest {
                             status(cluster.node(0))
                                     .nodes()
                                     .get(1)
-                                    .refusal()
+                                    .rejection()
                                     .contains("belongs to no cluster"));
             append(cluster.node(0));
             replace(cluster, 1, 2);
@@ -385,7 +386,7 @@ final class DisasterRecoveryTest {
                     "the members are known",
                     () ->
                             status(cluster.node(node)).nodes().stream()
-                                            .filter(ClusterStatus.Member::takesPart)
+                                            .filter(ClusterStatus.Member::canParticipate)
                                             .count()
                                     == nodes.length);
         }

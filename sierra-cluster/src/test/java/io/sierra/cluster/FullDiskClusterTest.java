@@ -105,7 +105,8 @@ final class FullDiskClusterTest {
             long end = node.reader().watermark(0);
             NodeReader replica = cluster.node(2).reader();
             TestCluster.await(
-                    "node 2 has caught up", () -> replica.isNear(0) && replica.watermark(0) == end);
+                    "node 2 has caught up",
+                    () -> replica.isLocal(0) && replica.watermark(0) == end);
             awaitCompaction(node, disks);
         }
     }
@@ -152,7 +153,7 @@ final class FullDiskClusterTest {
         assertThat(node.awaitLatestEnd(0)).isNull();
         NewTombstone tombstone =
                 Objects.requireNonNull(
-                        ExpiryTombstoneFactory.trimAll(
+                        ExpiryTombstoneFactory.createTrimAll(
                                 node.reader(),
                                 0,
                                 LOG,

@@ -32,7 +32,7 @@ final class LocalNodeTest {
         final List<AppendResult> unflushed = new ArrayList<>();
 
         @Override
-        public synchronized void completed(AppendRequest request, AppendResult result) {
+        public synchronized void onCompleted(AppendRequest request, AppendResult result) {
             unflushed.add(result);
         }
 
@@ -105,8 +105,8 @@ final class LocalNodeTest {
             node.offer(append("user-123", new ExpectedVersion.Empty(), sink));
             node.offer(append("user-123", new ExpectedVersion.Empty(), sink));
             assertThat(sink.next()).isInstanceOf(AppendResult.Appended.class);
-            AppendResult.Refused refused = (AppendResult.Refused) sink.next();
-            assertThat(refused.failure()).isInstanceOf(Failure.WrongExpectedVersion.class);
+            AppendResult.Refused rejected = (AppendResult.Refused) sink.next();
+            assertThat(rejected.failure()).isInstanceOf(Failure.WrongExpectedVersion.class);
         }
     }
 

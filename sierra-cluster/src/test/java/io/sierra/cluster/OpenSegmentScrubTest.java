@@ -36,7 +36,7 @@ final class OpenSegmentScrubTest {
 
     private static AppendResult append(LocalNode node, String stream, String payload) {
         NewEvent event = NewEvent.of(stream, "Changed", payload);
-        return BlockingAppend.to(
+        return BlockingAppend.append(
                 node, new Command.Append(event.streamId().defaultPartitionKey(), event));
     }
 
@@ -54,7 +54,7 @@ final class OpenSegmentScrubTest {
         try (LocalNode node = LocalNode.open(options)) {
             node.maintenance().startScrub(CONTINUOUS);
             for (int i = 0;
-                    node.store().bucket(0).segments() < 6
+                    node.store().bucket(0).segmentCount() < 6
                             || node.storeStatus().scrubStatus().passes() < 5;
                     i++) {
                 if (append(node, "order-" + i % 7, "x".repeat(500))

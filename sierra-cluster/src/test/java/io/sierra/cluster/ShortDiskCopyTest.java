@@ -50,7 +50,7 @@ final class ShortDiskCopyTest {
             awaitVoters(replaced);
             TestCluster.await(
                     "the copy is complete",
-                    () -> replaced.reader().isNear(0) && replaced.reader().watermark(0) >= 161);
+                    () -> replaced.reader().isLocal(0) && replaced.reader().watermark(0) >= 161);
         }
     }
 
@@ -92,7 +92,7 @@ final class ShortDiskCopyTest {
                                                 .voters()
                                                 .size()
                                         == 3
-                                && node.reader().isNear(0));
+                                && node.reader().isLocal(0));
     }
 
     private static void append(LocalNode node, int count) throws Exception {

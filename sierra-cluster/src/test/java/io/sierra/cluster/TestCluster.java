@@ -194,7 +194,7 @@ public final class TestCluster implements AutoCloseable {
     private static final AppendSink RESULTS =
             new AppendSink() {
                 @Override
-                public void completed(AppendRequest request, AppendResult result) {
+                public void onCompleted(AppendRequest request, AppendResult result) {
                     ((FutureAppend) request).result.complete(result);
                 }
 
@@ -215,10 +215,10 @@ public final class TestCluster implements AutoCloseable {
     public static AppendResult append(LocalNode node, PartitionKey key, NewEvent event)
             throws Exception {
         FutureAppend request = new FutureAppend(new Command.Append(key, event));
-        Failure refusal = node.offer(request);
-        return refusal == null
+        Failure rejection = node.offer(request);
+        return rejection == null
                 ? request.result.get(LIMIT_SECONDS, TimeUnit.SECONDS)
-                : new AppendResult.Refused(refusal);
+                : new AppendResult.Refused(rejection);
     }
 
     @Override

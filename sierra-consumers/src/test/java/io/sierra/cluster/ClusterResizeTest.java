@@ -161,8 +161,10 @@ final class ClusterResizeTest {
         TestCluster.await(
                 "both say why they do not work together",
                 () ->
-                        refusalOf(cluster.node(0), index).contains("but its partition.count is 32")
-                                && refusalOf(node, 0).contains("but its partition.count is 8"));
+                        rejectionReason(cluster.node(0), index)
+                                        .contains("but its partition.count is 32")
+                                && rejectionReason(node, 0)
+                                        .contains("but its partition.count is 8"));
         CountDownLatch restart = new CountDownLatch(1);
         node.onLayoutMismatch(_ -> true, restart::countDown);
         restart.await();
@@ -171,9 +173,9 @@ final class ClusterResizeTest {
         cluster.start(index);
     }
 
-    private static String refusalOf(LocalNode node, int other) {
+    private static String rejectionReason(LocalNode node, int other) {
         List<ClusterStatus.Member> nodes = statusOf(node).nodes();
-        return other < nodes.size() ? nodes.get(other).refusal() : "";
+        return other < nodes.size() ? nodes.get(other).rejection() : "";
     }
 
     @Test
@@ -244,7 +246,7 @@ final class ClusterResizeTest {
                 .allMatch(partition ->
                         partition.voters().contains(status.nodeIndex())
                                 && partition.lastIndex() > 0
-                                && partition.lastIndex() >= partition.confirmedIndex());
+                                && partition.lastIndex() >= partition.committedIndex());
     }
 
     @Test
@@ -374,7 +376,7 @@ final class ClusterResizeTest {
                                     Long.MAX_VALUE,
                                     SubscriptionOptions.NONE),
                             EventFilter.ALL,
-                            subscriptions.of(node).clusterGuard(),
+                            subscriptions.of(node).stalenessGuard(),
                             this)
                     .start();
         }

@@ -23,7 +23,7 @@ final class CollectingSubscriber implements Subscriber {
 
     /** Subscribes to all partitions from their beginning. */
     static CollectingSubscriber ofAll(SubscriptionManager subscriptions, long heartbeatMillis) {
-        return ofAll(subscriptions, heartbeatMillis, subscriptions.clusterGuard());
+        return ofAll(subscriptions, heartbeatMillis, subscriptions.stalenessGuard());
     }
 
     static CollectingSubscriber ofAll(

@@ -50,7 +50,7 @@ final class LostQuorumTest {
             assertThat(beating.heartbeats.get() - heartbeats).as("for a moment").isLessThan(20);
             TestCluster.await("the node is cut off", () -> !current.failures.isEmpty());
             assertThat(current.failures).containsExactly(new Failure.NoMajority());
-            assertThat(cluster.node(0).storeStatus().summary().events())
+            assertThat(cluster.node(0).storeStatus().summary().committedEventCount())
                     .as("what can be read")
                     .isEqualTo(1);
             cluster.start(1);

@@ -75,7 +75,7 @@ final class OfflineReplicaTest {
             CollectingSubscriber subscriber =
                     CollectingSubscriber.ofAll(subscriptions.of(formerLeader), 0);
 
-            formerLeader.store().reportDamage(partition, "a bad sector");
+            formerLeader.store().reportCorruption(partition, "a bad sector");
             assertReads(formerLeader, append(formerLeader), 2);
             assertThat(formerLeader.storeStatus().localFailureOf(partition))
                     .isInstanceOf(Failure.PartitionFailed.class);
@@ -88,7 +88,7 @@ final class OfflineReplicaTest {
 
             cluster.stop(first);
             EventId last = append(intact);
-            second.store().reportDamage(partition, "a bad sector");
+            second.store().reportCorruption(partition, "a bad sector");
             LocalNode restarted = cluster.start(first);
             TestCluster.await("the end is known", () -> restarted.failureOf(partition) == null);
             assertReads(restarted, last, 4);

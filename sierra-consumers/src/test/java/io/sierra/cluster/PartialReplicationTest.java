@@ -75,7 +75,7 @@ final class PartialReplicationTest {
     }
 
     private static long eventsOf(LocalNode node) {
-        return node.storeStatus().summary().events();
+        return node.storeStatus().summary().committedEventCount();
     }
 
     private static List<Long> sequencesOf(EventReader reader, int partitionId) throws IOException {
@@ -122,7 +122,7 @@ final class PartialReplicationTest {
             StreamListPage page = reader.listStreams(range, 7, ends);
             page.streams().forEach(stream -> found.add(stream.streamId().toString()));
             more = page.hasMore();
-            range = more ? range.after(page.goesOnAfter().orElseThrow().utf8()) : range;
+            range = more ? range.after(page.resumeAfter().orElseThrow().utf8()) : range;
         }
         return found;
     }
@@ -225,7 +225,7 @@ final class PartialReplicationTest {
                                     Long.MAX_VALUE,
                                     SubscriptionOptions.NONE),
                             EventFilter.ALL,
-                            subscriptions.of(node).clusterGuard(),
+                            subscriptions.of(node).stalenessGuard(),
                             one)
                     .start();
             appendToAll(cluster, 1);

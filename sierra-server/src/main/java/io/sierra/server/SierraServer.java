@@ -54,9 +54,9 @@ public final class SierraServer implements AutoCloseable {
      * Preloads the classes and resources that need no settings. Startup time is mostly class
      * loading, so call this on another thread while the node opens.
      */
-    public static void prepare() {
+    public static void preloadClasses() {
         CommandTable.load();
-        ClientListener.prepare();
+        ClientListener.preloadClasses();
     }
 
     /**
@@ -103,7 +103,7 @@ public final class SierraServer implements AutoCloseable {
                         subscriptions::count);
         AtomicInteger port = new AtomicInteger();
         ServerFacts facts =
-                ServerFacts.ofStart(
+                ServerFacts.create(
                         port::get,
                         /* requiresTls= */ tls != null && tls.isOnly(),
                         options.listener().maxConnections(),
@@ -186,8 +186,8 @@ public final class SierraServer implements AutoCloseable {
      *
      * @param codec the handlers that translate between the connection's protocol and RESP
      */
-    public void takeOver(Channel connection, List<ChannelHandler> codec) {
-        listener.takeOver(connection, codec);
+    public void adoptConnection(Channel connection, List<ChannelHandler> codec) {
+        listener.adoptConnection(connection, codec);
     }
 
     /** Waits up to 5 seconds for in-flight commands, then closes all connections. */

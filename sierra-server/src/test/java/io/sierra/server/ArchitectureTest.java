@@ -167,9 +167,12 @@ final class ArchitectureTest {
                     .should()
                     .callMethod(FrameReader.class, "nextFileOffset")
                     .orShould()
-                    .callMethod(ValidFrameFinder.class, "nextValid", long.class)
+                    .callMethod(ValidFrameFinder.class, "nextValidOffset", long.class)
                     .orShould()
-                    .callMethod(ValidFrameFinder.class, "damageEnd", FrameReader.Verdict.class);
+                    .callMethod(
+                            ValidFrameFinder.class,
+                            "corruptionEndOffset",
+                            FrameReader.Verdict.class);
 
     /** The replication logic also runs in a simulator, so it may use no I/O, threads or clock. */
     @ArchTest

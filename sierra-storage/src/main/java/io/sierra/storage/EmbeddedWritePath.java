@@ -96,7 +96,7 @@ final class EmbeddedWritePath {
         }
         if (rejection == null && started != null) {
             int partitionId = partitioning.partitionOf(append.partitionKey());
-            background.runInline(started.of(partitioning.bucketOf(partitionId)));
+            background.runInline(started.agentFor(partitioning.bucketOf(partitionId)));
         }
         return rejection;
     }
@@ -109,7 +109,7 @@ final class EmbeddedWritePath {
             if (started == null || closed) {
                 return false;
             }
-            started.all().forEach(agent -> results.add(agent.look()));
+            started.all().forEach(agent -> results.add(agent.runMaintenance()));
             started.all().forEach(background::runInline);
         }
         results.forEach(CompletableFuture::join);
@@ -133,12 +133,13 @@ final class EmbeddedWritePath {
                     new BucketAgents(
                             partitioning,
                             buckets,
-                            BucketAgents.sharing(buckets.size(), BucketAgents.suiting(processors)),
+                            BucketAgents.balancedThreadCount(
+                                    buckets.size(), BucketAgents.defaultThreadCount(processors)),
                             OPTIONS,
                             clock,
                             /* onBatch= */ _ -> {},
                             EmbeddedWritePath::onError);
-            threads = background.threadsFor(all.all());
+            threads = background.newThreadsFor(all.all());
             agents = all;
         }
         for (Thread thread : threads) {

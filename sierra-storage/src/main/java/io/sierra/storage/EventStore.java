@@ -68,7 +68,10 @@ public final class EventStore implements AutoCloseable {
         this.reader = engine.reader();
         this.writers =
                 new EmbeddedWritePath(
-                        partitioning, engine.buckets(), engine.background(), engine.clock());
+                        partitioning,
+                        engine.buckets(),
+                        engine.backgroundExecutors(),
+                        engine.clock());
     }
 
     /**
@@ -80,7 +83,7 @@ public final class EventStore implements AutoCloseable {
     public static EventStore open(Path directory, StoreOptions options) throws IOException {
         Device device = DataDirectory.open(directory);
         try {
-            DirectoryRole.requireMayRunAlone(device);
+            DirectoryRole.requireMayRunStandalone(device);
         } catch (IOException e) {
             device.close();
             throw e;
@@ -102,7 +105,7 @@ public final class EventStore implements AutoCloseable {
      * Returns a stream's default partition key, which a {@link PartitionKeyRule#TAG tag} can share.
      */
     public PartitionKey partitionKeyOf(StreamId streamId) {
-        return engine.keyRule().keyOf(streamId);
+        return engine.partitionKeyRule().keyOf(streamId);
     }
 
     public Partitioning partitioning() {
@@ -141,7 +144,7 @@ public final class EventStore implements AutoCloseable {
     private @Nullable Failure validate(PartitionKey partitionKey, List<NewEvent> events) {
         for (NewEvent event : events) {
             requireFields(event);
-            String problem = engine.keyRule().problemWith(event.streamId(), partitionKey);
+            String problem = engine.partitionKeyRule().problemWith(event.streamId(), partitionKey);
             if (problem != null) {
                 return new Failure.InvalidArgument(problem);
             }
@@ -194,7 +197,7 @@ public final class EventStore implements AutoCloseable {
                             .formatted(streamId));
         }
         StreamErasure erasure = new StreamErasure(streamId, key, firstVersion, lastVersion);
-        StreamId snapshots = erasure.snapshots(reader, end);
+        StreamId snapshots = erasure.affectedSnapshotStream(reader, end);
         if (snapshots != null) {
             eraseSnapshots(erasure, snapshots, ends); // first, so that no crash leaves them
         }
@@ -210,10 +213,10 @@ public final class EventStore implements AutoCloseable {
                 ownKey.equals(erasure.key())
                         ? List.of()
                         : new SnapshotFinder(reader, snapshots, ownKey, ownEnd)
-                                .rangesNamedSnapshot();
+                                .snapshotVersionRanges();
         if (!underOwnKey.isEmpty()
                 || new SnapshotFinder(reader, snapshots, erasure.key(), end).hasReadableEvent()) {
-            erasure.requireSnapshotsDispensable(
+            erasure.requireSnapshotsErasable(
                     reader, end, underOwnKey.isEmpty() ? erasure.key() : ownKey);
         }
         for (ScanRange versions : underOwnKey) {
@@ -228,7 +231,7 @@ public final class EventStore implements AutoCloseable {
         requireOnline(partitionId);
         return appendTombstone(
                 () ->
-                        NewTombstone.includingTrimmed(
+                        NewTombstone.createErasureIncludingTrimmed(
                                 reader,
                                 partitionId,
                                 streamId,
@@ -255,10 +258,10 @@ public final class EventStore implements AutoCloseable {
     public long trim(StreamId streamId, long beforeVersion) throws IOException {
         StreamTrimOperation trim = trimOf(streamId);
         int partitionId = partitioning.partitionOf(trim.key());
-        trim.requireWithinStream(beforeVersion, reader, reader.watermark(partitionId));
+        trim.requireVersionInRange(beforeVersion, reader, reader.watermark(partitionId));
         return appendTombstone(
                 () ->
-                        trim.before(
+                        trim.createTrimBefore(
                                 beforeVersion,
                                 reader,
                                 partitionId,
@@ -280,7 +283,7 @@ public final class EventStore implements AutoCloseable {
         int partitionId = partitioning.partitionOf(trim.key());
         return appendTombstone(
                 () ->
-                        trim.all(
+                        trim.createTrimAll(
                                 reader,
                                 partitionId,
                                 reader.watermark(partitionId),
@@ -294,7 +297,7 @@ public final class EventStore implements AutoCloseable {
         requireOnline(partitionId);
         StreamTrimOperation trim = new StreamTrimOperation(streamId, key, /* id= */ null);
         if (StreamTrimOperation.isReserved(streamId, key)
-                || trim.holdsDeadlines(reader, reader.watermark(partitionId))) {
+                || trim.hasDeadlineRecords(reader, reader.watermark(partitionId))) {
             throw new IllegalArgumentException(
                     "stream " + streamId + " is reserved for the server");
         }
@@ -305,7 +308,7 @@ public final class EventStore implements AutoCloseable {
     private long appendTombstone(StreamTrimOperation.TombstoneFactory factory, String effect)
             throws IOException {
         StreamTrimOperation.Outcome outcome =
-                StreamTrimOperation.append(
+                StreamTrimOperation.appendTombstone(
                         factory,
                         (tombstone, checks) ->
                                 writers.append(
@@ -315,7 +318,7 @@ public final class EventStore implements AutoCloseable {
         if (outcome != null && outcome.result() instanceof AppendResult.Refused(Failure failure)) {
             throw new IOException("nothing was %s: %s".formatted(effect, failure));
         }
-        return outcome == null ? 0 : outcome.tombstone().events();
+        return outcome == null ? 0 : outcome.tombstone().eventCount();
     }
 
     /**
@@ -438,9 +441,9 @@ public final class EventStore implements AutoCloseable {
 
     /** Throws if the partition is offline, so that its surviving events do not appear complete. */
     private void requireOnline(int partitionId) throws IOException {
-        String damage = engine.bucketOf(partitionId).damageOf(partitionId);
-        if (damage != null) {
-            throw new PartitionFailedException(partitionId, damage, null);
+        String corruption = engine.bucketOf(partitionId).corruptionOf(partitionId);
+        if (corruption != null) {
+            throw new PartitionFailedException(partitionId, corruption, null);
         }
     }
 

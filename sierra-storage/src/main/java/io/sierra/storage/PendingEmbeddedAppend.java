@@ -40,7 +40,7 @@ abstract sealed class PendingEmbeddedAppend extends AppendRequest {
         INSTANCE;
 
         @Override
-        public void completed(AppendRequest request, AppendResult result) {
+        public void onCompleted(AppendRequest request, AppendResult result) {
             ((PendingEmbeddedAppend) request).answer(result);
         }
 

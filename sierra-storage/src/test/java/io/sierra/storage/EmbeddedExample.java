@@ -32,7 +32,7 @@ final class EmbeddedExample {
             switch (result) {
                 case AppendResult.Appended appended ->
                         System.out.println("durable in partition " + appended.partitionId());
-                case AppendResult.Refused refused -> System.out.println(refused.failure());
+                case AppendResult.Refused rejected -> System.out.println(rejected.failure());
             }
 
             List<String> payloads = new ArrayList<>();

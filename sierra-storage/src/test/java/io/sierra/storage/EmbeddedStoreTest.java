@@ -190,10 +190,10 @@ final class EmbeddedStoreTest {
 
     /** Returns executors that throw a StackOverflowError after the first thread has started. */
     private static BackgroundExecutors overflowingAtFirstStart(List<Thread> threads) {
-        BackgroundExecutors real = BackgroundExecutors.threads();
+        BackgroundExecutors real = BackgroundExecutors.withDedicatedThreads();
         return new BackgroundExecutors() {
             @Override
-            public List<Thread> threadsFor(List<BucketAgent> agents) {
+            public List<Thread> newThreadsFor(List<BucketAgent> agents) {
                 List<Thread> made = agents.stream().map(this::threadFor).toList();
                 threads.addAll(made);
                 return made;
@@ -212,13 +212,13 @@ final class EmbeddedStoreTest {
             }
 
             @Override
-            public Executor allocation() {
-                return real.allocation();
+            public Executor preallocationExecutor() {
+                return real.preallocationExecutor();
             }
 
             @Override
-            public IndexOptions indexes() {
-                return real.indexes();
+            public IndexOptions indexOptions() {
+                return real.indexOptions();
             }
 
             @Override
@@ -252,7 +252,7 @@ final class EmbeddedStoreTest {
         }
         EventStore store = EventStore.open(device, StoreOptions.defaults());
         BucketStore first = store.engine().bucket(0);
-        first.stage(TestStore.key(0), List.of(event("order-1")), BucketStore.ALONE_TERM, 0);
+        first.stageAppend(TestStore.key(0), List.of(event("order-1")), BucketStore.ALONE_TERM, 0);
         device.faults().runBefore(Operation.WRITE, 9, EmbeddedStoreTest::runOutOfMemory);
         assertThatThrownBy(store::close).isInstanceOf(OutOfMemoryError.class);
         for (String stream : streams()) {

@@ -60,7 +60,7 @@ final class OldStoreCompatibilityTest extends OldStoreCompatibilityTestBase {
         try (EventStore store = open(disk);
                 DeviceFile first =
                         disk.openForReading("buckets/00000/segments/0000000000/data.evts")) {
-            assertThat(first.compression()).isNotNull();
+            assertThat(first.compressedSegment()).isNotNull();
             List<OldEvent> all = eventsOf(store);
             assertThat(all.stream().filter(new HashSet<>(old)::contains)).isEqualTo(old);
             assertIndexesFind(store, all);
@@ -71,7 +71,7 @@ final class OldStoreCompatibilityTest extends OldStoreCompatibilityTestBase {
     /** No stream in that store was appended with an explicit partition key. */
     @Test
     void oldStoreWithTags_stillDerivesKeysFromTags() throws IOException {
-        PartitionKeyRule rule = StoreMetadata.read(unpack("7fcc902", "store/")).keyRule();
+        PartitionKeyRule rule = StoreMetadata.read(unpack("7fcc902", "store/")).partitionKeyRule();
         assertThat(events("7fcc902"))
                 .allMatch(event -> rule.keyOf(StreamId.of(event.streamId())).equals(event.key()));
     }

@@ -29,9 +29,9 @@ public final class TestStores {
             Device device, StoreOptions options, BackgroundExecutors background)
             throws IOException {
         SegmentSizeThresholds thresholds =
-                SegmentSizeThresholds.DEFAULT.within(
+                SegmentSizeThresholds.DEFAULT.withMemoryLimit(
                         options.indexBytes(), options.partitioning().bucketCount());
-        SecureRandom secrets = SaltGenerator.newSource();
+        SecureRandom secrets = SaltGenerator.newSecureRandom();
         StoreEngineEnvironment environment =
                 new StoreEngineEnvironment(
                         thresholds,

@@ -103,7 +103,7 @@ final class CellMoveScenario {
         cluster.start();
         requireWithin(
                 WAIT_TIMEOUT_SECONDS,
-                () -> status().nodes().stream().filter(Member::takesPart).count() == NODES,
+                () -> status().nodes().stream().filter(Member::canParticipate).count() == NODES,
                 () -> "the other nodes have not joined");
         administer("resize", Integer.toString(NODES));
         cluster.awaitMembers();

@@ -296,7 +296,7 @@ final class ClusterUnderTest implements AutoCloseable {
             ClusterStatus status = status(node);
             if (status != null) {
                 for (ClusterStatus.Partition partition : status.partitions()) {
-                    known.merge(partition.id(), partition.confirmedIndex(), Math::max);
+                    known.merge(partition.id(), partition.committedIndex(), Math::max);
                 }
             }
         }
@@ -312,7 +312,7 @@ final class ClusterUnderTest implements AutoCloseable {
     private static boolean reaches(ClusterStatus status, Map<Integer, Long> known) {
         return status.partitions().stream()
                 .allMatch(partition ->
-                        partition.confirmedIndex() >= known.getOrDefault(partition.id(), 0L));
+                        partition.committedIndex() >= known.getOrDefault(partition.id(), 0L));
     }
 
     /** Waits until all nodes have committed the same entries, and no entry is in flight. */
@@ -340,10 +340,10 @@ final class ClusterUnderTest implements AutoCloseable {
                                     && isComplete(status)
                                     && status.partitions().stream()
                                             .allMatch(p ->
-                                                    p.confirmedIndex() == p.lastIndex()
+                                                    p.committedIndex() == p.lastIndex()
                                                             || !p.voters().contains(node.index()))
                             ? status.partitions().stream()
-                                    .map(p -> p.id() + ":" + p.confirmedIndex())
+                                    .map(p -> p.id() + ":" + p.committedIndex())
                                     .collect(Collectors.joining(" "))
                             : "");
         }

@@ -167,7 +167,8 @@ final class ContinuousBackupScenario implements AutoCloseable {
                 () ->
                         cluster.nodes().stream()
                                 .flatMap(node ->
-                                        new BackupTimestampFiles(node.data()).last().stream())
+                                        new BackupTimestampFiles(node.data())
+                                                .lastBackupTime().stream())
                                 .anyMatch(time::isBefore),
                 () -> "the backup has reported no recovery point");
     }

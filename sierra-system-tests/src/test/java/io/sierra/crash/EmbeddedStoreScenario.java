@@ -208,15 +208,15 @@ final class EmbeddedStoreScenario {
         StoreCheckListener listener =
                 new StoreCheckListener() {
                     @Override
-                    public void read(long lengthBytes) {}
+                    public void onBytesRead(long lengthBytes) {}
 
                     @Override
-                    public void found(StoreCheckFinding finding) {
+                    public void onFinding(StoreCheckFinding finding) {
                         problems.add(finding.problem());
                     }
 
                     @Override
-                    public void noted(String note) {}
+                    public void onNote(String note) {}
                 };
         try (StoreFiles files = StoreFiles.open(data)) {
             new StoreCheck(files, listener).verify(1);

@@ -149,7 +149,7 @@ final class HealingScenario {
     private static Set<NumberedEvent> intactEventsIn(StoreFiles files, SegmentFile segment)
             throws IOException {
         Set<NumberedEvent> events = new HashSet<>();
-        try (FrameWalk frames = files.walk(segment, _ -> {})) {
+        try (FrameWalk frames = files.walkFrames(segment, _ -> {})) {
             while (frames.nextValid()) {
                 FrameReader frame = frames.frame();
                 while (frame.kind().hasEvents() && frame.nextEvent()) {

@@ -72,7 +72,7 @@ final class SkippedReleaseScenario {
                 () -> {
                     ClusterStatus status = cluster.status(upgraded);
                     return status != null
-                            && status.nodes().get(old.index()).refusal().contains(STEP);
+                            && status.nodes().get(old.index()).rejection().contains(STEP);
                 },
                 () -> "the status of " + upgraded + " lacks the upgrade step");
         upgraded.server().awaitLine(STEP);

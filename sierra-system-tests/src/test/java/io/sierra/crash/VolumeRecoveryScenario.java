@@ -291,7 +291,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
 
     private static boolean isSettled(String info) {
         return info.contains("cluster_restart:ready")
-                && new ClusterHealth(ClusterInfoSection.parse(info).orElseThrow()).isSettled();
+                && new ClusterHealth(ClusterInfoSection.parse(info).orElseThrow()).isStable();
     }
 
     /** Returns a node's INFO, or an empty string if the node does not reply. */

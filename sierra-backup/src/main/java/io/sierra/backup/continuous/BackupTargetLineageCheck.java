@@ -57,7 +57,8 @@ public record BackupTargetLineageCheck(
         }
 
         @Override
-        public void add(int partitionId, List<EventBackup.Event> transaction, long[] nanos) {
+        public void addTransaction(
+                int partitionId, List<EventBackup.Event> transaction, long[] nanos) {
             if (sampledInDeltas.add(partitionId)) {
                 EventBackup.Event first = transaction.getFirst();
                 samples.add(new Sample(partitionId, first.sequence(), first.id()));
@@ -68,11 +69,11 @@ public record BackupTargetLineageCheck(
     public Verdict run(UUID storeId, UUID history) throws IOException {
         UUID backedUpId = target.storeId().orElse(storeId);
         if (backedUpId.equals(storeId)
-                || backedUpId.equals(StoreMetadata.storeIdOfEvents(storeId))
+                || backedUpId.equals(StoreMetadata.storeIdOfLogicalCopy(storeId))
                 || isOwner(target, log, history)) {
             return Verdict.SAFE;
         }
-        BackupTarget.Contents contents = target.contents();
+        BackupTarget.Contents contents = target.readContents();
         boolean mayHaveEvents = !contents.problems().isEmpty();
         for (BackupManifest backup : contents.readable().reversed()) {
             Sampler sampler = new Sampler();
@@ -86,7 +87,7 @@ public record BackupTargetLineageCheck(
                     return Verdict.SAFE;
                 }
             }
-            mayHaveEvents |= backup.events() > 0 || !sampler.samples.isEmpty();
+            mayHaveEvents |= backup.sequenceCount() > 0 || !sampler.samples.isEmpty();
         }
         if (!mayHaveEvents) {
             return Verdict.SAFE;
@@ -107,7 +108,7 @@ public record BackupTargetLineageCheck(
             throws IOException {
         List<String> bases = target.baseIds();
         return !bases.isEmpty()
-                && log.headerIfIntact(BackupId.deltaOf(bases.getLast()))
+                && log.headerIfIntact(BackupId.deltaNumberOf(bases.getLast()))
                         .filter(base -> base.history().equals(history))
                         .isPresent();
     }
@@ -136,7 +137,8 @@ public record BackupTargetLineageCheck(
             if (copies.isEmpty()) {
                 continue;
             }
-            try (FrameWalk frames = target.walk(copies.getLast(), backup.idOf(copies.getLast()))) {
+            try (FrameWalk frames =
+                    target.walkFrames(copies.getLast(), backup.segmentIdOf(copies.getLast()))) {
                 while (frames.nextValid()) {
                     FrameReader frame = frames.frame();
                     if (frame.kind().hasEvents() && frame.nextEvent()) {

@@ -59,7 +59,7 @@ final class BaseBackupMaintainer {
             InstantSource clock,
             Consumer<String> report) {
         this.location = location;
-        this.log = location.log();
+        this.log = location.deltaLog();
         this.options = options;
         this.clock = clock;
         this.report = report;
@@ -75,7 +75,7 @@ final class BaseBackupMaintainer {
         try {
             checkFoldAndPrune(checkpoint, last);
         } catch (IOException e) {
-            if (!BackupTarget.meansFull(e.getMessage()) || !pruneFull(last)) {
+            if (!BackupTarget.isDiskFullMessage(e.getMessage()) || !pruneFull(last)) {
                 throw e;
             }
             checkFoldAndPrune(checkpoint, last);
@@ -84,8 +84,8 @@ final class BaseBackupMaintainer {
 
     /** Prunes without the lock, which needs an upload. Returns true if any backup was removed. */
     private boolean pruneFull(DeltaHeader last) throws IOException {
-        try (BackupTarget target = location.view()) {
-            List<String> ids = expired(target, Math.min(clock.millis(), log.storedMillis(last)));
+        try (BackupTarget target = location.openUnlocked()) {
+            List<String> ids = expired(target, Math.min(clock.millis(), log.writeTimeMillis(last)));
             removeWithoutLock(target, ids);
             return !ids.isEmpty();
         }
@@ -93,21 +93,21 @@ final class BaseBackupMaintainer {
 
     /** Prunes a full target that may be damaged, and so keeps the newest intact backup too. */
     void pruneForNewBase() throws IOException {
-        try (BackupTarget target = location.view()) {
+        try (BackupTarget target = location.openUnlocked()) {
             Optional<DeltaHeader> last =
                     target.baseIds().isEmpty()
                             ? Optional.empty()
-                            : log.newestAfter(firstNeededDelta(target) - 1, _ -> true);
+                            : log.findNewestAfter(firstNeededDelta(target) - 1, _ -> true);
             if (last.isEmpty()) {
                 return;
             }
-            long now = Math.min(clock.millis(), log.storedMillis(last.get()));
-            boolean lags = !new RecoveryPoints(target).laggingInNewest().isEmpty();
+            long now = Math.min(clock.millis(), log.writeTimeMillis(last.get()));
+            boolean lags = !new RecoveryPoints(target).newestLaggingPartitions().isEmpty();
             List<String> ids = new ArrayList<>(expired(target, now, lags));
             if (!ids.isEmpty()) {
-                List<BackupManifest> backups = target.contents().readable();
+                List<BackupManifest> backups = target.readContents().readable();
                 new BackupPruner(target)
-                        .newestVerified(backups)
+                        .indexOfNewestIntact(backups)
                         .ifPresent(i -> ids.removeIf(id -> id.compareTo(backups.get(i).id()) >= 0));
             }
             removeWithoutLock(target, ids);
@@ -121,11 +121,11 @@ final class BaseBackupMaintainer {
     }
 
     private void checkFoldAndPrune(DeltaHeader checkpoint, DeltaHeader last) throws IOException {
-        try (BackupTarget target = location.view()) {
+        try (BackupTarget target = location.openUnlocked()) {
             target.useManifestCache(manifests);
-            BackupManifest base = target.newestBase();
+            BackupManifest base = target.newestBaseManifest();
             checkSegments(target, base);
-            long first = BackupId.deltaOf(base.id());
+            long first = BackupId.deltaNumberOf(base.id());
             checkDeltas(first, last.number() + 1);
             if (first < checkpoint.number()
                     || !expired(target, clock.millis()).isEmpty()
@@ -145,13 +145,13 @@ final class BaseBackupMaintainer {
 
     private void checkSegments(BackupTarget target, BackupManifest base) throws IOException {
         long day = TimeUnit.MILLISECONDS.toDays(clock.millis());
-        target.limitChecksumsTo(copy ->
+        target.setChecksumFilter(copy ->
                 scrubbedDay < 0
                         ? !options.skipsChecksums()
                         : Math.floorMod(day - copy.segmentNumber(), SCRUB_DAYS)
                                 < day - scrubbedDay);
         for (SegmentCopy copy : base.segments()) {
-            Optional<String> problem = target.problemOf(copy);
+            Optional<String> problem = target.verifyCopy(copy);
             if (problem.isPresent()) {
                 throw new CorruptBackupTargetException(problem.get());
             }
@@ -167,8 +167,9 @@ final class BaseBackupMaintainer {
         if (checked != null) {
             List<String> problems = new ArrayList<>();
             var _ = log.read(first);
-            try (DeltaCursor cursor = new DeltaCursor(log, checked.firstUnverified(log, first))) {
-                cursor.salvageChain(end, BackupEventSink.DISCARD, problems::add);
+            try (DeltaCursor cursor =
+                    new DeltaCursor(log, checked.firstUnverifiedNumber(log, first))) {
+                cursor.replayIntactDeltas(end, BackupEventSink.DISCARD, problems::add);
             }
             if (!problems.isEmpty()) {
                 throw new CorruptBackupTargetException(problems.getFirst());
@@ -179,15 +180,15 @@ final class BaseBackupMaintainer {
 
     private void fold(BackupTarget target, DeltaHeader checkpoint) throws IOException {
         BackupManifest base =
-                target.newestBase(); // another process may have folded before the lock
-        if (BackupId.deltaOf(base.id()) >= checkpoint.number()) {
+                target.newestBaseManifest(); // another process may have folded before the lock
+        if (BackupId.deltaNumberOf(base.id()) >= checkpoint.number()) {
             return;
         }
         Backup.Result folded;
-        try (BackupWriter writer = BackupWriter.continuing(target, base, clock.millis())) {
+        try (BackupWriter writer = BackupWriter.resumeFrom(target, base, clock.millis())) {
             DeltaChain chain = new DeltaChain(log, base.id(), writer);
             chain.replay(checkpoint.millis(), writer, _ -> {});
-            log.requireLink(chain.last(), checkpoint);
+            log.requireSuccessor(chain.lastDelta(), checkpoint);
             folded = writer.finish(checkpoint);
         } catch (IOException e) {
             new BackupPruner(target).removeUnreferencedFiles();
@@ -200,7 +201,7 @@ final class BaseBackupMaintainer {
 
     void commit(BackupTarget target, Backup.Result result) throws IOException {
         BackupManifest base = result.manifest();
-        target.write(base);
+        target.writeManifest(base);
         report.accept(
                 "base %s: %,d events in %,d segments; %,d bytes copied"
                         .formatted(
@@ -229,24 +230,24 @@ final class BaseBackupMaintainer {
         int count = 0;
         // A base that was read from the server may lack older events of a lagging partition.
         while (count + 1 < old.size()
-                && (!lags || new RecoveryPoints(target).isFolded(old.get(count + 1)))) {
+                && (!lags || new RecoveryPoints(target).isMergedFromDeltas(old.get(count + 1)))) {
             count++;
         }
         return old.subList(0, count);
     }
 
     private static long firstNeededDelta(BackupTarget target) throws IOException {
-        return BackupId.deltaOf(target.baseIds().getFirst());
+        return BackupId.deltaNumberOf(target.baseIds().getFirst());
     }
 
     /** Deletes the deltas last, so that the next run notices an interruption. */
     private void prune(BackupTarget target) throws IOException {
         // One clock that jumps ahead must not delete recovery points.
-        for (String id : expired(target, Math.min(clock.millis(), target.lockMillis()))) {
+        for (String id : expired(target, Math.min(clock.millis(), target.lockTimeMillis()))) {
             new BackupPruner(target).remove(id);
             report.accept("removed backup " + id);
         }
-        BackupTarget.Contents contents = target.contents();
+        BackupTarget.Contents contents = target.readContents();
         List<String> unreadable = contents.problems();
         if (unreadable.isEmpty()) {
             var _ = new BackupPruner(target).prune(contents, OptionalInt.empty());

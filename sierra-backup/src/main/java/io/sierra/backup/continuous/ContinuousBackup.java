@@ -32,9 +32,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backs up a running store continuously, for point-in-time recovery: each call to {@link #advance}
- * stores the new events in the backup target as a delta. The target holds all state, so the process
- * may be killed at any time, and several processes may back up the same store. Not thread-safe.
+ * Backs up a running store continuously, for point-in-time recovery: each call to {@link
+ * #backUpNewEvents} stores the new events in the backup target as a delta. The target holds all
+ * state, so the process may be killed at any time, and several processes may back up the same
+ * store. Not thread-safe.
  */
 public final class ContinuousBackup {
     private static final long CHECK_INTERVAL_MILLIS = TimeUnit.HOURS.toMillis(1);
@@ -60,7 +61,7 @@ public final class ContinuousBackup {
 
     private @Nullable FutureTask<Boolean> running;
     private long runningSinceMillis;
-    private String damagedBase = "";
+    private String corruptBase = "";
 
     /**
      * The readable part of the chain that was loaded last, which a new base must not contradict.
@@ -98,8 +99,8 @@ public final class ContinuousBackup {
             Consumer<String> report)
             throws IOException {
         this.location = location;
-        this.target = location.view();
-        this.log = location.log();
+        this.target = location.openUnlocked();
+        this.log = location.deltaLog();
         this.options = options;
         this.clock = clock;
         this.startMillis = clock.millis();
@@ -113,7 +114,7 @@ public final class ContinuousBackup {
      * @throws DivergedStoreException if the target belongs to another history
      * @throws UnsupportedOperationException if the target can never hold this backup
      */
-    public Point advance(
+    public Point backUpNewEvents(
             StoreMetadata store, UUID history, EventBackup.Source source, BackupListener listener)
             throws IOException {
         while (true) {
@@ -134,7 +135,7 @@ public final class ContinuousBackup {
                     }
                 } else if (isReloaded) {
                     if (!target.exists()) {
-                        listener.warning(
+                        listener.onWarning(
                                 "note: starting a new target in "
                                         + location
                                         + "; if you expected earlier backups there, check the"
@@ -143,8 +144,8 @@ public final class ContinuousBackup {
                     startChain(knownBases, store, history, source, listener);
                 }
             } catch (LostEventsInBackupException e) {
-                listener.warning(String.valueOf(e.getMessage()));
-                damagedBase = newestBaseId();
+                listener.onWarning(String.valueOf(e.getMessage()));
+                corruptBase = newestBaseId();
                 tail = null;
                 rereads = true;
             } catch (DivergedStoreException e) {
@@ -171,7 +172,7 @@ public final class ContinuousBackup {
     private @Nullable Tail refresh(List<String> bases, BackupListener listener) throws IOException {
         Tail current = tail;
         if (current != null) {
-            DeltaHeader last = current.chain.last();
+            DeltaHeader last = current.chain.lastDelta();
             boolean hasNext = log.exists(last.number() + 1);
             if (!log.contains(last)) {
                 tail = null;
@@ -186,7 +187,7 @@ public final class ContinuousBackup {
         tail = null; // a failed replay leaves the heads inside a delta
         try {
             if (current == null) {
-                BackupManifest base = target.newestBase();
+                BackupManifest base = target.newestBaseManifest();
                 BackupPositions heads = new BackupPositions(base, target);
                 current =
                         new Tail(
@@ -203,12 +204,12 @@ public final class ContinuousBackup {
             }
             tail =
                     current.chain.isFenced()
-                                    || (!bases.isEmpty() && bases.getLast().equals(damagedBase))
+                                    || (!bases.isEmpty() && bases.getLast().equals(corruptBase))
                             ? null
                             : current;
         } catch (CorruptBackupTargetException e) {
             if (!bases.isEmpty()) {
-                listener.notReused(String.valueOf(e.getMessage()));
+                listener.onFileNotReused(String.valueOf(e.getMessage()));
             }
         }
         return tail;
@@ -223,39 +224,39 @@ public final class ContinuousBackup {
             BackupListener listener)
             throws IOException {
         DeltaChain chain = current.chain;
-        if (!chain.last().history().equals(history)) {
-            throw target.otherStoreError();
+        if (!chain.lastDelta().history().equals(history)) {
+            throw target.ownedByOtherStoreError();
         }
         BackupPositions heads = new BackupPositions(current.heads);
         EventBackup copier = new EventBackup(store, source, target, listener, clock);
-        try (DeltaWriter writer = new DeltaWriter(log, chain.last(), heads, listener)) {
-            EventBackup.Cut first = Objects.requireNonNull(copier.cutAgain());
-            target.requireAfterLoss(source.lossId(), chain.last().baseId());
+        try (DeltaWriter writer = new DeltaWriter(log, chain.lastDelta(), heads, listener)) {
+            EventBackup.Cut first = Objects.requireNonNull(copier.takeNewCut());
+            target.requireBackupAfterLoss(source.lastAcceptedLossId(), chain.lastDelta().baseId());
             EventBackup.Cut cut =
                     copier.copyAll(first, writer, /* skipsUnchanged= */ current.isCompared);
-            DeltaHeader previous = chain.last();
-            if (!copier.lagging().containsAll(previous.lagging())
-                    && UndoneErasureTracker.isUnchecked(target)) {
-                damagedBase = newestBaseId(); // only a new base is searched for undone erasures
+            DeltaHeader previous = chain.lastDelta();
+            if (!copier.laggingPartitions().containsAll(previous.lagging())
+                    && UndoneErasureTracker.needsRecheck(target)) {
+                corruptBase = newestBaseId(); // only a new base is searched for undone erasures
                 tail = null;
                 return null;
             }
-            if (writer.bytes() > 0 || !copier.lagging().equals(previous.lagging())) {
+            if (writer.bytes() > 0 || !copier.laggingPartitions().equals(previous.lagging())) {
                 long millis =
-                        log.plausibleTime(
-                                copier.cutMillis(),
+                        log.nextTimestampMillis(
+                                copier.lastCutTimeMillis(),
                                 previous.millis(),
                                 witnessMillis(source),
                                 previous.number(),
                                 listener);
-                clockErrorMillis = copier.cutMillis() - millis;
+                clockErrorMillis = copier.lastCutTimeMillis() - millis;
                 DeltaHeader delta =
                         writer.commit(
                                 DeltaHeader.Kind.EVENTS,
                                 Math.max(previous.millis() + 1, millis),
-                                copier.requiredSettings(),
+                                copier.requiredStoreMetadata(),
                                 cut.isOfOneInstant(),
-                                copier.lagging());
+                                copier.laggingPartitions());
                 if (delta == null) {
                     return null;
                 }
@@ -264,20 +265,20 @@ public final class ContinuousBackup {
         }
         tail = new Tail(current.store, chain, heads, /* isCompared= */ true);
         if (chain.needsCheckpoint(
-                options.foldBytesOf(current.store), clock.millis() - clockErrorMillis)) {
+                options.mergeThresholdBytes(current.store), clock.millis() - clockErrorMillis)) {
             writeCheckpoint(tail);
         }
-        return new Point(Instant.ofEpochMilli(chain.last().millis()), heads.events());
+        return new Point(Instant.ofEpochMilli(chain.lastDelta().millis()), heads.eventCount());
     }
 
     /** Returns the earlier of the server's time and the local time without its jumps. */
     private long witnessMillis(EventBackup.Source source) {
         long steady = startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-        return Math.min(steady, source.serverMillis().orElse(steady));
+        return Math.min(steady, source.serverTimeMillis().orElse(steady));
     }
 
     private void writeCheckpoint(Tail current) throws IOException {
-        DeltaHeader last = current.chain.last();
+        DeltaHeader last = current.chain.lastDelta();
         try (DeltaWriter writer = new DeltaWriter(log, last, current.heads, BackupListener.NONE)) {
             writer.addCheckpoint(current.store.partitionCount());
             nextMaintenanceMillis = 0;
@@ -318,12 +319,12 @@ public final class ContinuousBackup {
                 if (!locked.baseIds().equals(knownBases)) {
                     return;
                 }
-                if (loaded != null && loaded.chain.last().history().equals(history)) {
+                if (loaded != null && loaded.chain.lastDelta().history().equals(history)) {
                     new EventBackup(store, source, target, listener, clock)
-                            .requireContinuation(loaded.heads);
+                            .requireNotDiverged(loaded.heads);
                 }
             }
-            Optional<UUID> loss = source.lossId();
+            Optional<UUID> loss = source.lastAcceptedLossId();
             Backup.Result base =
                     starter.start(
                             store,
@@ -333,14 +334,14 @@ public final class ContinuousBackup {
                             rereads,
                             listener);
             maintenance.commit(locked, base);
-            locked.markLoss(loss, base.manifest().id());
+            locked.markFirstBackupAfterLoss(loss, base.manifest().id());
             rereads = false;
         } catch (IOException e) {
-            if (BackupTarget.meansFull(e.getMessage())) {
+            if (BackupTarget.isDiskFullMessage(e.getMessage())) {
                 try {
                     maintenance.pruneForNewBase(); // maintain() needs a chain
                 } catch (IOException failure) {
-                    listener.warning("cannot prune the backups: " + failure.getMessage());
+                    listener.onWarning("cannot prune the backups: " + failure.getMessage());
                 }
             }
             throw e;
@@ -351,14 +352,14 @@ public final class ContinuousBackup {
      * Starts to check, fold and prune the target if that is due, and collects the result of a
      * finished run.
      *
-     * @return false if the target is damaged, which the next {@link #advance} repairs with a new
-     *     base
+     * @return false if the target is damaged, which the next {@link #backUpNewEvents} repairs with
+     *     a new base
      * @throws IOException if a run has failed; a later call repeats the run
      */
-    public boolean maintain(Executor executor, BackupListener listener) throws IOException {
+    public boolean runMaintenance(Executor executor, BackupListener listener) throws IOException {
         if (running == null && tail != null && clock.millis() >= nextMaintenanceMillis) {
-            DeltaHeader checkpoint = tail.chain.checkpoint();
-            DeltaHeader last = tail.chain.last();
+            DeltaHeader checkpoint = tail.chain.lastCheckpoint();
+            DeltaHeader last = tail.chain.lastDelta();
             nextMaintenanceMillis = clock.millis() + CHECK_INTERVAL_MILLIS;
             runningSinceMillis = clock.millis();
             running =
@@ -383,8 +384,8 @@ public final class ContinuousBackup {
             if (!(e instanceof CorruptBackupTargetException)) {
                 throw e;
             }
-            listener.notReused(String.valueOf(e.getMessage()));
-            damagedBase = newestBaseId();
+            listener.onFileNotReused(String.valueOf(e.getMessage()));
+            corruptBase = newestBaseId();
             tail = null;
             return false;
         }

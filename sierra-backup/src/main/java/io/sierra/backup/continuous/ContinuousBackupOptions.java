@@ -22,7 +22,7 @@ public record ContinuousBackupOptions(
     private static final long MIN_FOLD_BYTES = 1 << 30;
 
     /** The default grows with the open segments, which each fold uploads again. */
-    public long foldBytesOf(StoreMetadata store) {
+    public long mergeThresholdBytes(StoreMetadata store) {
         return foldBytes.orElse(
                 Math.max(MIN_FOLD_BYTES, store.bucketCount() * store.segmentSizeBytes()));
     }

@@ -56,17 +56,17 @@ final class DeltaChainStarter {
         Optional<DeltaHeader> newest =
                 target.baseIds().isEmpty()
                         ? Optional.empty()
-                        : log.newestAfter(baseNumber() - 1, _ -> true);
+                        : log.findNewestAfter(baseNumber() - 1, _ -> true);
         if (newest.isPresent()
                 ? !newest.get().history().equals(history)
                 : !target.storeId().orElse(storeId).equals(storeId)) {
-            throw target.otherStoreError();
+            throw target.ownedByOtherStoreError();
         }
     }
 
     private long baseNumber() throws IOException {
         List<String> bases = target.baseIds();
-        return bases.isEmpty() ? 0 : BackupId.deltaOf(bases.getLast());
+        return bases.isEmpty() ? 0 : BackupId.deltaNumberOf(bases.getLast());
     }
 
     /** Writes everything but the manifest. The target must be locked. */
@@ -78,19 +78,19 @@ final class DeltaChainStarter {
             boolean rereads,
             BackupListener listener)
             throws IOException {
-        BackupManifest previous = EventBackup.previous(target);
+        BackupManifest previous = EventBackup.newestIntactBackup(target);
         if (previous != null && previous.store().partitionCount() != store.partitionCount()) {
             throw new UnsupportedOperationException(
                     "the store has %d partitions, but its backups have %d: use a new target"
                             .formatted(store.partitionCount(), previous.store().partitionCount()));
         }
         StoreMetadata layout =
-                EventBackup.inLayoutOf(previous, store, target.storeId().orElseThrow());
+                EventBackup.metadataWithLayoutOf(previous, store, target.storeId().orElseThrow());
         boolean isOwn = previous != null && isOfThisHistory(previous.id());
         Optional<RestoredBase> restored =
-                isOwn || rereads || source.origin().isEmpty()
+                isOwn || rereads || source.restoreOrigin().isEmpty()
                         ? Optional.empty()
-                        : RestoredBase.find(target, log, source.origin().get());
+                        : RestoredBase.find(target, log, source.restoreOrigin().get());
         BaseReader reader = new BaseReader(layout, source, witness, listener);
         try {
             Optional<Backup.Result> extended =
@@ -105,7 +105,7 @@ final class DeltaChainStarter {
                     && (!reusesFiles
                             || rereads
                             || !BackupId.isBase(previous.id())
-                            || UndoneErasureTracker.isUnchecked(target))) {
+                            || UndoneErasureTracker.needsRecheck(target))) {
                 reader.searchUndoneErasures(base);
             }
             return base;
@@ -139,7 +139,7 @@ final class DeltaChainStarter {
          * verifies later. Returns empty if the store does not continue the base.
          */
         Optional<Backup.Result> tryToExtend(RestoredBase restored) throws IOException {
-            target.limitChecksumsTo(restored.lastSegments()::contains);
+            target.setChecksumFilter(restored.lastSegments()::contains);
             Backup.Result base;
             try {
                 base = read(restored.manifest(), restored.heads(), /* rereads= */ false);
@@ -148,11 +148,11 @@ final class DeltaChainStarter {
                     | CorruptBackupTargetException
                     | CorruptSegmentException
                     | LostEventsInBackupException e) {
-                listener.notReused(String.valueOf(e.getMessage()));
+                listener.onFileNotReused(String.valueOf(e.getMessage()));
                 return Optional.empty();
             }
             if (!lagging.isEmpty()
-                    || UndoneErasureTracker.isUnchecked(target)
+                    || UndoneErasureTracker.needsRecheck(target)
                     || DeltasSinceRestore.read(log, restored.origin()).mayErase()) {
                 searchUndoneErasures(base);
             }
@@ -173,22 +173,25 @@ final class DeltaChainStarter {
             try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener);
                     DeltaWriter checkpoint = new DeltaWriter(log, fence, writer, listener)) {
                 if (heads != null) {
-                    writer.takeLastEventsFrom(heads);
+                    writer.copyLastEventsFrom(heads);
                 }
                 EventBackup.Cut cut =
-                        copier.copyAfter(
-                                reused, rereads, Objects.requireNonNull(copier.cutAgain()), writer);
-                if (reused != null && !rereads && !copier.lagging().isEmpty()) {
-                    copier.keepErasuresAfter(reused, writer);
+                        copier.copyIncrementally(
+                                reused,
+                                rereads,
+                                Objects.requireNonNull(copier.takeNewCut()),
+                                writer);
+                if (reused != null && !rereads && !copier.laggingPartitions().isEmpty()) {
+                    copier.applyErasuresAfter(reused, writer);
                 }
                 checkpoint.addCheckpoint(layout.partitionCount());
                 DeltaHeader start =
                         checkpoint.commit(
                                 DeltaHeader.Kind.START,
                                 timeOf(copier, fence),
-                                copier.requiredSettings(),
+                                copier.requiredStoreMetadata(),
                                 cut.isOfOneInstant(),
-                                copier.lagging());
+                                copier.laggingPartitions());
                 if (start == null) {
                     throw new IOException("another backup has started a new base");
                 }
@@ -200,8 +203,8 @@ final class DeltaChainStarter {
         private long timeOf(EventBackup copier, DeltaHeader fence) throws IOException {
             return Math.max(
                     fence.millis(),
-                    log.plausibleTime(
-                            copier.cutMillis(),
+                    log.nextTimestampMillis(
+                            copier.lastCutTimeMillis(),
                             fence.millis(),
                             witness.getAsLong(),
                             fence.number(),
@@ -217,7 +220,7 @@ final class DeltaChainStarter {
     /** Returns false after an interrupted takeover. */
     private boolean isOfThisHistory(String backupId) throws IOException {
         return !BackupId.isBase(backupId)
-                || log.headerIfIntact(BackupId.deltaOf(backupId))
+                || log.headerIfIntact(BackupId.deltaNumberOf(backupId))
                         .map(DeltaHeader::history)
                         .orElse(history)
                         .equals(history);
@@ -226,19 +229,21 @@ final class DeltaChainStarter {
     private DeltaHeader fence(long witnessMillis, BackupListener listener) throws IOException {
         long last = baseNumber();
         long now =
-                log.plausibleTime(
+                log.nextTimestampMillis(
                         clock.millis(), /* previousMillis= */ 0, witnessMillis, last, listener);
         long millis = BackupId.millisOf(target.nextId(Instant.ofEpochMilli(now)));
         while (true) {
             long known = last;
-            last = log.lastNumberFrom(known);
+            last = log.findLastNumber(known);
             millis =
                     Math.max(
                             millis,
-                            log.newestAfter(known, _ -> true).map(DeltaHeader::millis).orElse(0L)
+                            log.findNewestAfter(known, _ -> true)
+                                            .map(DeltaHeader::millis)
+                                            .orElse(0L)
                                     + 1);
-            DeltaHeader fence = DeltaHeader.fence(last + 1, millis, history);
-            if (log.create(fence, ByteBuffer.allocate(0))) {
+            DeltaHeader fence = DeltaHeader.newFence(last + 1, millis, history);
+            if (log.tryCreate(fence, ByteBuffer.allocate(0))) {
                 return fence;
             }
         }

@@ -46,8 +46,8 @@ final class DeltaWriter implements BackupEventSink.Appender, Closeable {
     }
 
     @Override
-    public long endOf(int partitionId) {
-        return heads.endOf(partitionId);
+    public long endSequenceOf(int partitionId) {
+        return heads.endSequenceOf(partitionId);
     }
 
     @Override
@@ -56,26 +56,28 @@ final class DeltaWriter implements BackupEventSink.Appender, Closeable {
     }
 
     @Override
-    public void add(int partitionId, List<EventBackup.Event> transaction, long[] timestampsNanos)
+    public void addTransaction(
+            int partitionId, List<EventBackup.Event> transaction, long[] timestampsNanos)
             throws IOException {
-        heads.add(partitionId, transaction, timestampsNanos);
-        records.add(partitionId, transaction, timestampsNanos);
+        heads.addTransaction(partitionId, transaction, timestampsNanos);
+        records.addTransaction(partitionId, transaction, timestampsNanos);
         flushAbove(PART_BYTES);
     }
 
     @Override
-    public void addGone(int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
+    public void addExpiredRange(
+            int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
             throws IOException {
-        heads.addGone(partitionId, endSequence, lastVersions);
-        records.addGone(partitionId, endSequence, lastVersions);
+        heads.addExpiredRange(partitionId, endSequence, lastVersions);
+        records.addExpiredRange(partitionId, endSequence, lastVersions);
         flushAbove(PART_BYTES);
     }
 
     @Override
-    public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions)
+    public void addLostRange(int partitionId, long endSequence, List<LostEntries.Versions> versions)
             throws IOException {
-        heads.addLost(partitionId, endSequence, versions);
-        records.addLost(partitionId, endSequence, versions);
+        heads.addLostRange(partitionId, endSequence, versions);
+        records.addLostRange(partitionId, endSequence, versions);
         flushAbove(PART_BYTES);
     }
 
@@ -87,8 +89,8 @@ final class DeltaWriter implements BackupEventSink.Appender, Closeable {
     }
 
     @Override
-    public long erasuresEndOf(int partitionId) {
-        return heads.erasuresEndOf(partitionId);
+    public long erasureEndSequenceOf(int partitionId) {
+        return heads.erasureEndSequenceOf(partitionId);
     }
 
     void addCheckpoint(int partitionCount) throws IOException {
@@ -101,9 +103,9 @@ final class DeltaWriter implements BackupEventSink.Appender, Closeable {
     }
 
     private void flushAbove(int limit) throws IOException {
-        listener.read(partBytes + records.size() - bytes);
-        bytes = partBytes + records.size();
-        if (records.size() > limit) {
+        listener.onBytesRead(partBytes + records.sizeBytes() - bytes);
+        bytes = partBytes + records.sizeBytes();
+        if (records.sizeBytes() > limit) {
             partBytes = bytes;
             log.createPart(previous.number() + 1, id, parts++, records.drain());
         }
@@ -138,7 +140,7 @@ final class DeltaWriter implements BackupEventSink.Appender, Closeable {
                         features,
                         new TreeSet<>(lagging));
         mayBeCommitted = true; // a write that fails may have taken effect
-        if (log.create(delta, records.drain())) {
+        if (log.tryCreate(delta, records.drain())) {
             return delta;
         }
         mayBeCommitted = false;

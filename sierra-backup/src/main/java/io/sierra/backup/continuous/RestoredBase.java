@@ -32,14 +32,14 @@ record RestoredBase(RestoreOrigin.Chain origin, BackupManifest manifest, BackupP
             return Optional.empty();
         }
         for (String id : bases.subList(bases.indexOf(origin.baseId()), bases.size())) {
-            if (!log.headerIfIntact(BackupId.deltaOf(id))
+            if (!log.headerIfIntact(BackupId.deltaNumberOf(id))
                     .map(DeltaHeader::history)
                     .equals(Optional.of(origin.history()))) {
                 return Optional.empty();
             }
         }
-        for (BackupManifest base : target.contents().readable()) {
-            if (base.id().equals(origin.baseId()) && !base.lags()) {
+        for (BackupManifest base : target.readContents().readable()) {
+            if (base.id().equals(origin.baseId()) && !base.hasLaggingPartitions()) {
                 return withHeads(origin, base, log);
             }
         }
@@ -71,10 +71,10 @@ record RestoredBase(RestoreOrigin.Chain origin, BackupManifest manifest, BackupP
     void verifyRewrittenFiles(BackupTarget target, BackupManifest next) throws IOException {
         Set<SegmentCopy> shared = Set.copyOf(next.segments());
         Set<SegmentCopy> verified = lastSegments();
-        target.limitChecksumsTo(_ -> true);
+        target.setChecksumFilter(_ -> true);
         for (SegmentCopy copy : manifest.segments()) {
             if (!shared.contains(copy) && !verified.contains(copy)) {
-                Optional<String> problem = target.problemOf(copy);
+                Optional<String> problem = target.verifyCopy(copy);
                 if (problem.isPresent()) {
                     throw new CorruptBackupTargetException(problem.get());
                 }

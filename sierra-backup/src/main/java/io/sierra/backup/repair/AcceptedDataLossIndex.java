@@ -30,10 +30,10 @@ final class AcceptedDataLossIndex {
         removedByRestore = RemovedEntriesFile.read(view.device());
         for (SegmentFile segment : view.segments(bucketId)) {
             if (segment.hasFrames()
-                    && view.headerDamage(segment.id()) == null
-                    && view.header(segment.id()).isOfAcceptedLoss()) {
+                    && view.headerCorruption(segment.id()) == null
+                    && view.header(segment.id()).hasAcceptedLoss()) {
                 isComplete &=
-                        read(view.walk(segment, _ -> {}))
+                        read(view.walkFrames(segment, _ -> {}))
                                 == view.header(segment.id()).lostNumbers();
             }
         }
@@ -71,6 +71,6 @@ final class AcceptedDataLossIndex {
         NavigableMap<Long, Long> lost = indexes.get(entry.partitionId());
         Map.Entry<Long, Long> before = lost == null ? null : lost.floorEntry(entry.logIndex());
         return (before != null && entry.logIndex() <= before.getValue())
-                || removedByRestore.contains(RemovedEntriesFile.lineOf(entry));
+                || removedByRestore.contains(RemovedEntriesFile.formatLine(entry));
     }
 }

@@ -102,7 +102,8 @@ final class BackupSegmentScan implements LogWalk.Listener {
 
         private boolean hasSpaceForFillers() {
             return dropped.stream()
-                    .allMatch(part -> part.end() - part.start() >= FrameEncoder.lengthOfEmpty());
+                    .allMatch(
+                            part -> part.end() - part.start() >= FrameEncoder.lengthOfEmptyFrame());
         }
     }
 
@@ -129,14 +130,14 @@ final class BackupSegmentScan implements LogWalk.Listener {
                                             read.storeIdLeastSignificantBits()))
                             == segment.storeSalt();
             header = read;
-            walk.read(frames);
+            walk.replayAll(frames);
         } catch (CorruptSegmentException _) {
             isWhole = false;
         }
     }
 
     @Override
-    public void onDamage(CorruptRange damage) {
+    public void onCorruption(CorruptRange corruption) {
         isWhole = false;
     }
 
@@ -153,7 +154,7 @@ final class BackupSegmentScan implements LogWalk.Listener {
         endsWithEntry = frame.kind().isLogEntry();
         if (frame.kind() == FrameKind.CHECKPOINT) {
             checkpoint = frame.checkpoint();
-            erasedNanos = frame.erasedNanos();
+            erasedNanos = frame.lastCompactionNanos();
         }
         hasExpired = hasExpired || hasExpired(frame);
         Long first = requested.floorKey(start);
@@ -177,9 +178,9 @@ final class BackupSegmentScan implements LogWalk.Listener {
             } else if (endsWithEntry) {
                 Loss sequences =
                         new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
-                if (frame.isLoss()) {
+                if (frame.isAcceptedLoss()) {
                     part.lost.add(sequences);
-                } else if (!frame.kind().isHole()) {
+                } else if (!frame.kind().isGapMarker()) {
                     part.add(sequences);
                 }
             }
@@ -233,12 +234,12 @@ final class BackupSegmentScan implements LogWalk.Listener {
             Position last =
                     Objects.requireNonNullElse(
                             before.remove(position.partitionId()),
-                            Position.none(position.partitionId()));
+                            Position.empty(position.partitionId()));
             boolean fits =
                     last.lastLogIndex() == position.lastLogIndex()
                             && last.nextSequence() == position.nextSequence()
                             && last.digest() == position.digest();
-            if (!position.damaged() && !fits) {
+            if (!position.corrupted() && !fits) {
                 return false;
             }
         }
@@ -248,6 +249,7 @@ final class BackupSegmentScan implements LogWalk.Listener {
 
     /** Returns true if the logs end at the next checkpoint's positions, except for corrupt ones. */
     boolean endsAt(List<Position> positions) {
-        return positions.stream().allMatch(position -> position.damaged() || walk.fits(position));
+        return positions.stream()
+                .allMatch(position -> position.corrupted() || walk.isValidLogEnd(position));
     }
 }

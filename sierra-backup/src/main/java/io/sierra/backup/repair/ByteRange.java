@@ -9,11 +9,11 @@ record ByteRange(long start, long end) {
     static final long UNKNOWN_END = Long.MAX_VALUE;
 
     /** Returns the corrupt range, open-ended if it reaches the unknown end of the segment. */
-    static ByteRange of(CorruptRange damage, SegmentFile segment) {
+    static ByteRange of(CorruptRange corruption, SegmentFile segment) {
         boolean isToTheEnd =
                 segment.dataEnd() == SegmentFile.UNKNOWN_END
-                        && damage.end() >= segment.lengthBytes();
-        return new ByteRange(damage.start(), isToTheEnd ? UNKNOWN_END : damage.end());
+                        && corruption.end() >= segment.lengthBytes();
+        return new ByteRange(corruption.start(), isToTheEnd ? UNKNOWN_END : corruption.end());
     }
 
     boolean hasEnd() {

@@ -50,7 +50,7 @@ final class CompactedSegmentRepairer {
     /** By partition, the position before the next entry after {@link #end}, barring corruption. */
     private final Map<Integer, Position> beforeNext = new HashMap<>();
 
-    private boolean isDamagedAfterEnd;
+    private boolean isCorruptAfterEnd;
     private boolean isSameLog = true;
     private boolean reachesEndOfCopy;
 
@@ -64,16 +64,17 @@ final class CompactedSegmentRepairer {
         this.end = end;
         try (file;
                 copy) {
-            boolean isDamaged = false;
+            boolean isCorrupt = false;
             while (isSameLog && file.next()) {
-                isDamaged = file.damage() != null;
-                if (isDamaged) {
-                    isDamagedAfterEnd |= file.fileOffset() > end;
+                isCorrupt = file.corruptRange() != null;
+                if (isCorrupt) {
+                    isCorruptAfterEnd |= file.fileOffset() > end;
                     continue;
                 }
                 FrameReader ours = file.frame();
                 boolean copyHasFrame =
-                        ours.fileOffset() < copyEnd && copy.from(ours.fileOffset()).nextIfValid();
+                        ours.fileOffset() < copyEnd
+                                && copy.startingAt(ours.fileOffset()).nextIfValid();
                 if (copyHasFrame) {
                     compare(ours, copy.frame());
                 } else if (ours.kind().hasEvents() && ours.fileOffset() < copyEnd) {
@@ -81,7 +82,7 @@ final class CompactedSegmentRepairer {
                 }
                 notePosition(ours);
             }
-            reachesEndOfCopy = isDamaged || file.fileOffset() >= copyEnd;
+            reachesEndOfCopy = isCorrupt || file.fileOffset() >= copyEnd;
         }
     }
 
@@ -101,7 +102,7 @@ final class CompactedSegmentRepairer {
             isSameLog =
                     ours.partitionId() == theirs.partitionId()
                             && ours.logIndex() == theirs.logIndex()
-                            && ours.chain() == theirs.chain()
+                            && ours.chainDigest() == theirs.chainDigest()
                             && (isSameRun ? ours.digest() == theirs.digest() : isEitherGone);
             if (!isEitherGone && start < end) {
                 lastCommon.put(ours.partitionId(), start);
@@ -121,9 +122,9 @@ final class CompactedSegmentRepairer {
                 .allMatch(their -> {
                     Position our =
                             byId.getOrDefault(
-                                    their.partitionId(), Position.none(their.partitionId()));
-                    return our.damaged()
-                            || their.damaged()
+                                    their.partitionId(), Position.empty(their.partitionId()));
+                    return our.corrupted()
+                            || their.corrupted()
                             || (our.lastLogIndex() == their.lastLogIndex()
                                     && our.digest() == their.digest());
                 });
@@ -135,7 +136,7 @@ final class CompactedSegmentRepairer {
         }
         int partitionId = ours.partitionId();
         if (ours.fileOffset() >= end) {
-            if (!isDamagedAfterEnd) {
+            if (!isCorruptAfterEnd) {
                 beforeNext.putIfAbsent(partitionId, Position.before(ours));
             }
         } else if (ours.kind() == FrameKind.GONE) {
@@ -148,7 +149,7 @@ final class CompactedSegmentRepairer {
                             ours.term(),
                             ours.endSequence(),
                             /* watermark= */ ours.endSequence(),
-                            /* damaged= */ false));
+                            /* corrupted= */ false));
         }
     }
 
@@ -169,9 +170,9 @@ final class CompactedSegmentRepairer {
      */
     @Nullable List<SegmentPatch> restOfRuns(FrameWalk copy, List<Position> next)
             throws IOException {
-        if (!isDamagedAfterEnd) {
+        if (!isCorruptAfterEnd) {
             next.stream()
-                    .filter(position -> !position.damaged())
+                    .filter(position -> !position.corrupted())
                     .forEach(position -> beforeNext.putIfAbsent(position.partitionId(), position));
         }
         try (copy) {
@@ -191,7 +192,7 @@ final class CompactedSegmentRepairer {
                         beforeNext.getOrDefault(last.getKey(), afterGone.get(last.getKey()));
                 if (after != null
                         && !last.getValue().equals(lastCommon.get(last.getKey()))
-                        && copy.from(last.getValue()).nextIfValid()
+                        && copy.startingAt(last.getValue()).nextIfValid()
                         && (frame.kind().hasEvents() || frame.kind() == FrameKind.GONE)
                         && frame.lastLogIndex() < after.lastLogIndex()) {
                     patches.add(goneUpTo(after, frame));
@@ -210,16 +211,19 @@ final class CompactedSegmentRepairer {
                         first.term(),
                         first.firstSequence(),
                         after.nextSequence(),
-                        first.chain(),
+                        first.chainDigest(),
                         after.digest(),
                         lastVersionsIn(first));
         ByteBuffer bytes = ByteBuffer.allocate(first.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
         new FrameEncoder()
-                .encodeHole(
+                .encodeGapMarker(
                         FrameKind.GONE,
                         bytes,
                         new FrameStamp(
-                                id, first.fileOffset(), first.durableEnd(), first.watermark()),
+                                id,
+                                first.fileOffset(),
+                                first.durableEndOffset(),
+                                first.watermark()),
                         run,
                         bytes.capacity());
         return SegmentPatch.of(
@@ -229,7 +233,7 @@ final class CompactedSegmentRepairer {
     /** Returns each stream's last version in an entry, since the stream may have no later event. */
     private static List<LostEntries.Versions> lastVersionsIn(FrameReader entry) {
         if (entry.kind() == FrameKind.GONE) {
-            return entry.lostVersions();
+            return entry.lostStreamVersions();
         }
         Map<StreamKey, LostEntries.Versions> last = new LinkedHashMap<>();
         entry.rewindEvents();

@@ -106,9 +106,12 @@ final class DataLossPatchBuilder {
                 old != null
                         ? old
                         : SegmentHeader.of(
-                                segment.file.id(), view.meta().storeId(), epochNanos, previousEnd);
+                                segment.file.id(),
+                                view.metadata().storeId(),
+                                epochNanos,
+                                previousEnd);
         if (!losses.isEmpty()) {
-            long numbers = losses.stream().mapToLong(loss -> loss.entries.numbers()).sum();
+            long numbers = losses.stream().mapToLong(loss -> loss.entries.lostCount()).sum();
             header = header.withLossAcceptedAt(epochNanos, numbers);
         }
         if (header.equals(old)) {
@@ -151,7 +154,7 @@ final class DataLossPatchBuilder {
 
     /** Returns the leftover bytes if they are too few for a frame and must pad the previous one. */
     private static long paddingOf(long leftBytes) {
-        return leftBytes < FrameEncoder.lengthOfEmpty() ? leftBytes : 0;
+        return leftBytes < FrameEncoder.lengthOfEmptyFrame() ? leftBytes : 0;
     }
 
     private static Position offlinePosition(int partitionId) {
@@ -165,14 +168,14 @@ final class DataLossPatchBuilder {
             long previousEnd) {
         SegmentId id = segment.file.id();
         ReplacementFrameBuilder frames = new ReplacementFrameBuilder(id, end);
-        long longest = Math.max(view.meta().segmentSizeBytes(), segment.file.lengthBytes());
-        long availableBytes = longest - end - FrameEncoder.lengthOfEmpty();
-        availableBytes -= lossPlan.endLosses.size() * FrameEncoder.lengthOfEmpty();
+        long longest = Math.max(view.metadata().segmentSizeBytes(), segment.file.lengthBytes());
+        long availableBytes = longest - end - FrameEncoder.lengthOfEmptyFrame();
+        availableBytes -= lossPlan.endLosses.size() * FrameEncoder.lengthOfEmptyFrame();
         for (UnrecoverableSegmentRange.Loss loss : lossPlan.endLosses) {
             loss.take(
                     lossPlan.lostVersions.of(loss.entries),
-                    FrameEncoder.lengthOfEmpty() + Math.max(0, availableBytes));
-            availableBytes -= loss.entries.lengthBytes() - FrameEncoder.lengthOfEmpty();
+                    FrameEncoder.lengthOfEmptyFrame() + Math.max(0, availableBytes));
+            availableBytes -= loss.entries.lengthBytes() - FrameEncoder.lengthOfEmptyFrame();
             placedLosses.add(new PlacedLoss(id, frames.end(), loss, /* isUpperBound= */ true));
             frames.addLost(loss.entries, loss.entries.lengthBytes());
         }

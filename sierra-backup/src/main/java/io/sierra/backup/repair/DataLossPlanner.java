@@ -102,14 +102,14 @@ final class DataLossPlanner implements LogWalk.Listener {
         SegmentId id = file.id();
         UnrecoverableSegmentRange.Segment segment =
                 new UnrecoverableSegmentRange.Segment(
-                        file, view.headerDamage(id) == null ? view.header(id) : null);
+                        file, view.headerCorruption(id) == null ? view.header(id) : null);
         walk.positions().stream()
                 .filter(position -> position.lastLogIndex() > 0)
                 .forEach(position -> segment.partitionsBegun.add(position.partitionId()));
         segments.add(segment);
         if (file.hasFrames()) {
-            try (FrameWalk frames = view.walk(file, bytesRead)) {
-                walk.read(frames);
+            try (FrameWalk frames = view.walkFrames(file, bytesRead)) {
+                walk.replayAll(frames);
                 segment.framesEnd = frames.fileOffset();
                 segment.hasTornTail = frames.hasTornTail();
             }
@@ -118,7 +118,7 @@ final class DataLossPlanner implements LogWalk.Listener {
                     file.dataEnd() == SegmentFile.UNKNOWN_END
                             ? ByteRange.UNKNOWN_END
                             : file.dataEnd();
-            walk.noteDamage(
+            walk.recordCorruption(
                     new CorruptRange(
                             id.segmentNumber(), SegmentHeader.LENGTH_BYTES, end, "missing", null));
         }
@@ -130,13 +130,13 @@ final class DataLossPlanner implements LogWalk.Listener {
     }
 
     @Override
-    public void onDamage(CorruptRange damage) {
+    public void onCorruption(CorruptRange corruption) {
         UnrecoverableSegmentRange.Segment segment = segments.getLast();
         UnrecoverableSegmentRange hole =
                 new UnrecoverableSegmentRange(
-                        segment, ByteRange.of(damage, segment.file), damage.entry());
+                        segment, ByteRange.of(corruption, segment.file), corruption.entryHeader());
         segment.holes.add(hole);
-        holes.put(damage, hole);
+        holes.put(corruption, hole);
         if (hole.hasCheckpoint()) {
             checkpointHoles.add(hole);
         }
@@ -158,8 +158,10 @@ final class DataLossPlanner implements LogWalk.Listener {
         }
     }
 
-    private List<UnrecoverableSegmentRange> holesOf(List<CorruptRange> damages) {
-        return damages.stream().map(damage -> Objects.requireNonNull(holes.get(damage))).toList();
+    private List<UnrecoverableSegmentRange> holesOf(List<CorruptRange> corruptions) {
+        return corruptions.stream()
+                .map(corruption -> Objects.requireNonNull(holes.get(corruption)))
+                .toList();
     }
 
     private static LostEntries lostAfter(
@@ -180,7 +182,7 @@ final class DataLossPlanner implements LogWalk.Listener {
     private void endLog(int id) {
         Position last = walk.positionOf(id);
         List<UnrecoverableSegmentRange> since = new ArrayList<>();
-        for (UnrecoverableSegmentRange hole : holesOf(walk.doubtsOf(id))) {
+        for (UnrecoverableSegmentRange hole : holesOf(walk.suspectRangesOf(id))) {
             since.add(hole);
             CorruptRange.Header entry = hole.entry;
             if (entry != null && entry.lastLogIndex() > last.lastLogIndex()) {
@@ -204,7 +206,7 @@ final class DataLossPlanner implements LogWalk.Listener {
             }
         }
         since.removeIf(hole -> hole.entry != null);
-        long empty = FrameEncoder.lengthOfEmpty();
+        long empty = FrameEncoder.lengthOfEmptyFrame();
         long entries =
                 since.stream()
                         .mapToLong(hole -> maxLostBytes(hole) / empty + lostNumbers(hole))
@@ -240,12 +242,14 @@ final class DataLossPlanner implements LogWalk.Listener {
         // A GONE frame stands for entries whose original bytes may lie anywhere after it.
         boolean mayBeGone =
                 hole.segment.file.hasSuccessor()
-                        && view.meta().features().contains(FormatFeatures.EXPIRED);
+                        && view.metadata().features().contains(FormatFeatures.EXPIRED);
         long end =
                 hole.range.hasEnd() && !mayBeGone
                         ? hole.range.end()
-                        : Math.max(view.meta().segmentSizeBytes(), hole.segment.file.lengthBytes());
-        return Math.max(end - hole.range.start(), FrameEncoder.lengthOfEmpty());
+                        : Math.max(
+                                view.metadata().segmentSizeBytes(),
+                                hole.segment.file.lengthBytes());
+        return Math.max(end - hole.range.start(), FrameEncoder.lengthOfEmptyFrame());
     }
 
     /**
@@ -257,7 +261,7 @@ final class DataLossPlanner implements LogWalk.Listener {
         return header != null
                 ? header.lostNumbers()
                 : segments.size()
-                        * view.meta().segmentSizeBytes()
+                        * view.metadata().segmentSizeBytes()
                         / UnrecoverableSegmentRange.SHORTEST_EVENT_BYTES;
     }
 

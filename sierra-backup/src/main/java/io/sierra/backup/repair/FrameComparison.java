@@ -31,25 +31,25 @@ final class FrameComparison {
                 copy) {
             FrameReader ours = file.frame();
             FrameReader theirs = copy.frame();
-            CorruptRange damage = null;
+            CorruptRange corruption = null;
             while (isSameLog && file.fileOffset() < copyEnd) {
                 long start = file.fileOffset();
                 if (!file.next()) {
-                    endsEarly = damage == null;
+                    endsEarly = corruption == null;
                     break;
                 }
-                damage = file.damage();
+                corruption = file.corruptRange();
                 boolean copyHasFrame =
-                        (damage == null || damage.entry() != null)
-                                && copy.from(start).nextIfValid();
-                if (damage != null) {
+                        (corruption == null || corruption.entryHeader() != null)
+                                && copy.startingAt(start).nextIfValid();
+                if (corruption != null) {
                     matchedEnd =
                             copyHasFrame && isSameTransaction(ours, theirs)
                                     ? file.fileOffset()
                                     : matchedEnd;
                 } else if (copyHasFrame && isSame(ours, theirs)) {
                     matchedEnd = ours.kind().hasEvents() ? file.fileOffset() : matchedEnd;
-                } else if (ours.kind() == FrameKind.FILLER || (ours.isLoss() && isOlder)) {
+                } else if (ours.kind() == FrameKind.FILLER || (ours.isAcceptedLoss() && isOlder)) {
                     hasHole = true;
                 } else if (ours.kind() != FrameKind.CHECKPOINT) {
                     // A filler may stand for an obsolete entry, which was not part of the log.
@@ -80,6 +80,6 @@ final class FrameComparison {
         return one.lengthBytes() == other.lengthBytes()
                 && one.partitionId() == other.partitionId()
                 && one.logIndex() == other.logIndex()
-                && one.chain() == other.chain();
+                && one.chainDigest() == other.chainDigest();
     }
 }

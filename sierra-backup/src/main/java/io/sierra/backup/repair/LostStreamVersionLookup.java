@@ -31,12 +31,12 @@ final class LostStreamVersionLookup {
             List<Versions> versions) {}
 
     /** Reads the index entries that point into a segment's corrupt ranges. */
-    void read(IndexCheck indexes, UnrecoverableSegmentRange.Segment damaged) throws IOException {
-        int segment = damaged.file.id().segmentNumber();
+    void read(IndexCheck indexes, UnrecoverableSegmentRange.Segment corrupted) throws IOException {
+        int segment = corrupted.file.id().segmentNumber();
         NavigableMap<Long, ByteRange> holes = new TreeMap<>();
-        damaged.holes.forEach(hole -> holes.put(hole.range.start(), hole.range));
+        corrupted.holes.forEach(hole -> holes.put(hole.range.start(), hole.range));
         Map<Long, IndexedFrame> found = new HashMap<>();
-        indexes.showSegment(
+        indexes.visitSegmentEntries(
                 segment,
                 (_, partitionId, sequence, offset) -> {
                     Map.Entry<Long, ByteRange> hole = holes.floorEntry(offset);

@@ -49,7 +49,7 @@ record MissingBucketPatcher(
         int last = -1;
         for (BackupManifest backup : newestFirst) {
             List<SegmentCopy> ofBucket = backup.segmentsOf(bucketId);
-            ofBucket.stream().filter(copy -> copy.damages().isEmpty()).forEach(copies::add);
+            ofBucket.stream().filter(copy -> copy.corruptions().isEmpty()).forEach(copies::add);
             if (last < 0 && !copies.isEmpty()) {
                 last = ofBucket.getLast().segmentNumber();
             }
@@ -64,7 +64,7 @@ record MissingBucketPatcher(
     }
 
     private SegmentRepair restore(SegmentCopy copy) throws IOException {
-        SegmentId id = view.segment(copy.bucketId(), copy.segmentNumber());
+        SegmentId id = view.segmentId(copy.bucketId(), copy.segmentNumber());
         long end = copy.lengthBytes();
         AcceptedDataLossIndex losses = new AcceptedDataLossIndex(view, id.bucketId());
         DeviceFile file = target.open(copy);

@@ -56,17 +56,17 @@ final class MovedEntryPatchBuilder {
     private void read(ByteBuffer target, long fileOffset) throws IOException {
         int found = Arrays.binarySearch(newOffsets, 0, count, fileOffset);
         FrameEncoder encoder = new FrameEncoder();
-        try (FrameWalk frames = store.walk(segment, _ -> {})) {
+        try (FrameWalk frames = store.walkFrames(segment, _ -> {})) {
             for (int i = found >= 0 ? found : -found - 2; target.hasRemaining(); i++) {
-                if (!frames.from(oldOffsets[i]).nextIfValid()) {
-                    throw frames.search().problemAt(oldOffsets[i]);
+                if (!frames.startingAt(oldOffsets[i]).nextIfValid()) {
+                    throw frames.frameFinder().corruptionErrorAt(oldOffsets[i]);
                 }
                 FrameReader entry = frames.frame();
                 ByteBuffer moved =
                         ByteBuffer.allocate(entry.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
                 entry.copyFrame(moved);
                 // As in healing, a durable end of 0 tells backups that the frame has moved.
-                encoder.restamp(
+                encoder.updateStampAndChecksums(
                         moved,
                         0,
                         new FrameStamp(

@@ -53,11 +53,11 @@ final class RepairDiskSpaceManager implements AutoCloseable {
         this.device = store.device();
         this.settings = settings;
         this.listener = listener;
-        this.rule = BulkWritePolicy.of(device, store.meta().segmentSizeBytes());
+        this.rule = BulkWritePolicy.of(device, store.metadata().segmentSizeBytes());
         this.cold =
                 new ColdStorageMover(
                         device,
-                        store.meta().storeId(),
+                        store.metadata().storeId(),
                         CloneId.ofStore(device),
                         settings,
                         new RepairedSegmentEraser(store, this::repairedView, listener),
@@ -73,7 +73,8 @@ final class RepairDiskSpaceManager implements AutoCloseable {
 
     /** Only a server enables compression, because all nodes of a cluster must agree. */
     private boolean compresses() {
-        return settings.compresses() && store.meta().features().contains(FormatFeatures.COMPRESSED);
+        return settings.isCompressionEnabled()
+                && store.metadata().features().contains(FormatFeatures.COMPRESSED);
     }
 
     /** Returns the store as it will be after the repair. */
@@ -81,14 +82,14 @@ final class RepairDiskSpaceManager implements AutoCloseable {
         PatchedStoreView view = new PatchedStoreView(device);
         unrepaired.forEach((id, segment) ->
                 segment.patches().forEach(patch -> view.add(id.dataFile(), patch)));
-        return StoreFiles.of(view, store.meta());
+        return StoreFiles.of(view, store.metadata());
     }
 
     /** Returns the sealed segments, except for the newest ones that startup has yet to index. */
     private List<SegmentId> finishedSegments() throws IOException {
         StoreFiles view = repairedView();
         List<SegmentId> finished = new ArrayList<>();
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             boolean isFinished = false;
             for (SegmentFile segment : view.segments(bucketId).reversed()) {
                 SegmentId id = segment.id();
@@ -96,7 +97,7 @@ final class RepairDiskSpaceManager implements AutoCloseable {
                     isFinished =
                             isFinished
                                     || unrepaired.containsKey(id)
-                                    || OfflineIndexFileManager.exist(
+                                    || OfflineIndexFileManager.hasIndexFiles(
                                             device,
                                             SegmentId.bucketDirectory(bucketId),
                                             id.segmentNumber());
@@ -130,7 +131,7 @@ final class RepairDiskSpaceManager implements AutoCloseable {
                         lengthBytes,
                         /* canFreeSpace= */ cold.pendingBytes() > 0)
                 == BulkWritePolicy.Decision.WAIT) {
-            cold.awaitOne();
+            cold.awaitNextGracePeriodEnd();
             freeWhileShort(lengthBytes);
         }
         if (device.usableBytes() < lengthBytes) {
@@ -139,13 +140,13 @@ final class RepairDiskSpaceManager implements AutoCloseable {
     }
 
     private void freeWhileShort(long lengthBytes) throws IOException {
-        cold.settle();
-        if (rule.isShort(device.usableBytes() - lengthBytes)) {
+        cold.completeDueMoves();
+        if (rule.isLowOnDiskSpace(device.usableBytes() - lengthBytes)) {
             compressAll();
         }
         while (cold.pendingBytes() < rule.bytesToArchive(device.usableBytes() - lengthBytes)
                 && (cold.moveNext() || offerNext())) {
-            cold.settle();
+            cold.completeDueMoves();
         }
     }
 
@@ -155,16 +156,17 @@ final class RepairDiskSpaceManager implements AutoCloseable {
                 next = takeReady(toCompress)) {
             String problem = bucketOf(next.get()).compress(next.get().segmentNumber(), () -> false);
             if (!problem.isEmpty()) {
-                listener.warning(problem + "; the server will try again");
+                listener.onWarning(problem + "; the server will try again");
             }
         }
     }
 
     /** Offers the oldest segment to cold storage if it may move. Returns false if none is left. */
     private boolean offerNext() throws IOException {
-        Optional<SegmentId> next = cold.obstacle().isEmpty() ? takeReady(toMove) : Optional.empty();
+        Optional<SegmentId> next =
+                cold.blockedReason().isEmpty() ? takeReady(toMove) : Optional.empty();
         if (next.isPresent() && mayMove(next.get())) {
-            cold.offer(next.get(), bucketOf(next.get()).archive());
+            cold.offer(next.get(), bucketOf(next.get()).archiver());
         }
         return next.isPresent();
     }
@@ -185,13 +187,13 @@ final class RepairDiskSpaceManager implements AutoCloseable {
 
     /** As in a running server, a segment stays local if it is corrupt or has user accounts. */
     private boolean mayMove(SegmentId segment) throws IOException {
-        long dataEnd = store.dataEnd(segment);
-        if (dataEnd == SegmentFile.UNKNOWN_END || store.headerDamage(segment) != null) {
+        long dataEnd = store.dataEndOffset(segment);
+        if (dataEnd == SegmentFile.UNKNOWN_END || store.headerCorruption(segment) != null) {
             return false;
         }
-        try (FrameWalk frames = FrameWalk.upTo(store.lookInto(segment), dataEnd)) {
+        try (FrameWalk frames = FrameWalk.upTo(store.openFrameFinder(segment), dataEnd)) {
             while (frames.next()) {
-                if (frames.damage() != null || hasUsers(frames.frame())) {
+                if (frames.corruptRange() != null || hasUsers(frames.frame())) {
                     return false;
                 }
             }
@@ -214,9 +216,9 @@ final class RepairDiskSpaceManager implements AutoCloseable {
             // Only local segments reach the bucket, and the repair may still replace any link.
             bucket =
                     new UnopenedBucket(
-                            device, store.meta(), segment.bucketId(), /* segmentCount= */ 0);
+                            device, store.metadata(), segment.bucketId(), /* segmentCount= */ 0);
             buckets.put(segment.bucketId(), bucket);
-            cold.configure(bucket.archive());
+            cold.configure(bucket.archiver());
         }
         return bucket;
     }
@@ -232,9 +234,9 @@ final class RepairDiskSpaceManager implements AutoCloseable {
         }
         await(0);
         while (cold.pendingBytes() > 0) {
-            cold.awaitOne();
+            cold.awaitNextGracePeriodEnd();
         }
-        cold.warnIfShort(rule);
+        cold.warnIfLowOnDiskSpace(rule);
     }
 
     private IOException shortage(long neededBytes) throws IOException {
@@ -243,11 +245,11 @@ final class RepairDiskSpaceManager implements AutoCloseable {
                 "not enough disk space in %s: the repair needs %,d bytes, but only %,d are free"
                         .formatted(device.describe(""), neededBytes, device.usableBytes()));
         lines.add(
-                settings.compresses() || settings.mayArchive()
+                settings.isCompressionEnabled() || settings.mayArchive()
                         ? "enlarge the volume, and run the repair again"
                         : "enlarge the volume, or pass the settings of the server with --config,"
                                 + " and run the repair again");
-        cold.problemWith(neededBytes).ifPresent(lines::add);
+        cold.describeSpaceShortage(neededBytes).ifPresent(lines::add);
         return new IOException(String.join("\n  ", lines));
     }
 

@@ -84,14 +84,14 @@ public final class RepairExecutor {
         this.copier = new SegmentCopier(doneBytes);
     }
 
-    /** Estimates the total bytes that {@link #carryOut} will report as done. */
+    /** Estimates the total bytes that {@link #execute} will report as done. */
     public static long plannedBytes(StoreFiles store, RepairPlan plan) throws IOException {
         RepairExecutor run = new RepairExecutor(store, plan, /* saveDir= */ "", _ -> {});
         long bytes = run.copiedBytes();
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket :
                 run.segmentsOfBadIndexes().entrySet()) {
             for (int number : bucket.getValue()) {
-                bytes += run.dataBytes(store.segment(bucket.getKey(), number));
+                bytes += run.dataBytes(store.segmentId(bucket.getKey(), number));
             }
         }
         return bytes;
@@ -106,7 +106,7 @@ public final class RepairExecutor {
      * @return the directory with the replaced files, relative to the data directory
      * @throws IOException if there is not enough disk space, or the disk fails
      */
-    public static String carryOut(
+    public static String execute(
             StoreFiles store,
             RepairPlan plan,
             Instant now,
@@ -118,18 +118,19 @@ public final class RepairExecutor {
             time = time.plusMillis(1);
         }
         RepairExecutor run =
-                new RepairExecutor(store, plan, SAVE_DIRECTORY_NAME.format(time), listener::read);
+                new RepairExecutor(
+                        store, plan, SAVE_DIRECTORY_NAME.format(time), listener::onBytesRead);
         for (SegmentRepair last : run.lastSegmentsOfMissingBuckets()) {
             run.saveRemains(last.id().bucketId());
         }
         try (RepairDiskSpaceManager space =
                 new RepairDiskSpaceManager(store, plan, settings, listener)) {
-            run.carryOut(space);
+            run.execute(space);
         }
         return run.saveDir;
     }
 
-    private void carryOut(RepairDiskSpaceManager space) throws IOException {
+    private void execute(RepairDiskSpaceManager space) throws IOException {
         deleteUnfinishedCopies();
         requireDiskSpace(space);
         device.createDirectories(saveDir);
@@ -153,7 +154,7 @@ public final class RepairExecutor {
             Catalogue.delete(device, bucketId); // it may lack restored events
         }
         if (plan.restoresMeta()) {
-            store.meta().write(device);
+            store.metadata().write(device);
         }
         for (int bucketId : plan.unfinished().keySet()) {
             markOffline(bucketId);
@@ -172,7 +173,7 @@ public final class RepairExecutor {
         }
         deleteIndexes(indexes, /* ofAcceptedLosses= */ true);
         deletePartialIndexes();
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             clearOfflineMarks(bucketId);
         }
         rebuildIndexes(indexes, space);
@@ -184,7 +185,7 @@ public final class RepairExecutor {
         plan.segments().forEach(segment -> lastSegments.put(segment.id().bucketId(), segment));
         List<SegmentRepair> ofMissingBuckets = new ArrayList<>();
         for (SegmentRepair last : lastSegments.values()) {
-            if (store.isMissing(last.id().bucketId())) {
+            if (store.isBucketMissing(last.id().bucketId())) {
                 ofMissingBuckets.add(last);
             }
         }
@@ -235,7 +236,7 @@ public final class RepairExecutor {
     /** Deletes the partial indexes, which no check compares and which may lack restored events. */
     private void deletePartialIndexes() throws IOException {
         for (int bucketId : repairedBuckets()) {
-            OfflineIndexFileManager.deleteParts(device, SegmentId.bucketDirectory(bucketId));
+            OfflineIndexFileManager.deletePartIndexes(device, SegmentId.bucketDirectory(bucketId));
         }
     }
 
@@ -266,7 +267,7 @@ public final class RepairExecutor {
 
     /** Decoding would drop the bytes of corrupt records. */
     private static DeviceFile contentsToSave(DeviceFile file) {
-        return file.compression() == null ? file : file.stored();
+        return file.compressedSegment() == null ? file : file.physicalFile();
     }
 
     private long dataBytes(SegmentId segment) throws IOException {
@@ -366,7 +367,7 @@ public final class RepairExecutor {
                 int number = segment.id().segmentNumber();
                 if (segment.hasSuccessor()
                         && runOf(bucketId, number).isEmpty()
-                        && new RecoveryBookmarkFiles(device, directory, number).hasParts()) {
+                        && new RecoveryBookmarkFiles(device, directory, number).hasPartFiles()) {
                     segments.computeIfAbsent(bucketId, _ -> new TreeSet<>()).add(number);
                 }
             }
@@ -384,7 +385,8 @@ public final class RepairExecutor {
     }
 
     private Optional<SegmentRange> runOf(int bucketId, int number) throws IOException {
-        return OfflineIndexFileManager.runOf(device, SegmentId.bucketDirectory(bucketId), number);
+        return OfflineIndexFileManager.mergedIndexRangeOf(
+                device, SegmentId.bucketDirectory(bucketId), number);
     }
 
     /** Adds missing indexes before the last rebuilt one: only trailing indexes may be absent. */
@@ -411,10 +413,10 @@ public final class RepairExecutor {
                             !bucket.getValue().subSet(run.first(), run.last() + 1).isEmpty()
                                     && (ofAcceptedLosses || !hasAcceptedLoss(bucketId, run));
             try (BucketReindexer reindex = newReindex(bucketId)) {
-                reindex.deleteRuns(isDue);
+                reindex.deleteMergedIndexes(isDue);
             }
             for (int number : bucket.getValue()) {
-                SegmentId id = store.segment(bucket.getKey(), number);
+                SegmentId id = store.segmentId(bucket.getKey(), number);
                 if (hasAcceptedLoss(id) == ofAcceptedLosses) {
                     deleteIndexes(id.directory());
                 }
@@ -439,18 +441,18 @@ public final class RepairExecutor {
 
     private boolean hasAcceptedLoss(int bucketId, SegmentRange run) {
         return IntStream.rangeClosed(run.first(), run.last())
-                .anyMatch(number -> hasAcceptedLoss(store.segment(bucketId, number)));
+                .anyMatch(number -> hasAcceptedLoss(store.segmentId(bucketId, number)));
     }
 
     private BucketReindexer newReindex(int bucketId) throws IOException {
         return new BucketReindexer(
-                device, store.meta().storeId(), bucketId, store.partitionIds(bucketId));
+                device, store.metadata().storeId(), bucketId, store.partitionIds(bucketId));
     }
 
     private void replace(SegmentRepair segment, RepairDiskSpaceManager space) throws IOException {
         space.await(repairedBytes(segment));
         Catalogue.delete(device, segment.id().bucketId()); // it may lack restored events
-        CompactionCheckpoint.forget(device, segment.id().bucketId()); // a copy may have erased data
+        CompactionCheckpoint.delete(device, segment.id().bucketId()); // a copy may have erased data
         String directory = segment.id().directory();
         String repaired = unfinishedCopy(saveDir, segment);
         device.createDirectories(saveDir + "/" + directory);
@@ -461,7 +463,8 @@ public final class RepairExecutor {
                 throw new IOException(problems.getFirst());
             }
         }
-        ArchiveIntentLog.beforeReplacing(device, segment.id()); // startup deletes the archived copy
+        ArchiveIntentLog.recordReplaceIntent(
+                device, segment.id()); // startup deletes the archived copy
         device.rename(repaired, segment.id().dataFile());
         device.syncDirectory(directory);
         device.syncDirectory(saveDir + "/" + directory);
@@ -480,10 +483,10 @@ public final class RepairExecutor {
     private void clearOfflineMarks(int bucketId) throws IOException {
         CorruptionRecord corruption =
                 CorruptionRecord.read(device, bucketId, store.partitionIds(bucketId));
-        Set<Integer> left = new HashSet<>(corruption.damages().keySet());
+        Set<Integer> left = new HashSet<>(corruption.corruptionByPartition().keySet());
         left.removeAll(partitions(plan.backInService(), bucketId));
         left.removeAll(partitions(plan.unfinished(), bucketId));
-        corruption.keepOnly(left);
+        corruption.retainOnly(left);
         corruption.save();
     }
 
@@ -500,7 +503,7 @@ public final class RepairExecutor {
                 for (int number : bucket.getValue()) {
                     space.await(0);
                     reindex.rebuild(number);
-                    doneBytes.accept(dataBytes(store.segment(bucket.getKey(), number)));
+                    doneBytes.accept(dataBytes(store.segmentId(bucket.getKey(), number)));
                 }
             }
         }

@@ -53,7 +53,7 @@ final class RepairObsoleteEntryFinder {
      * A log entry with a readable header.
      *
      * @param digest null if the body is corrupt
-     * @param damages the value of {@link Log#damages} before this frame
+     * @param corruptions the value of {@link Log#corruptions} before this frame
      * @param replaced the frames that return to the log if this one is overwritten
      */
     private record Frame(
@@ -63,7 +63,7 @@ final class RepairObsoleteEntryFinder {
             Place place,
             @Nullable Integer digest,
             long hiddenBytes,
-            int damages,
+            int corruptions,
             List<Frame> replaced) {}
 
     RepairObsoleteEntryFinder(StoreFiles view, int bucketId, LongConsumer bytesRead)
@@ -72,13 +72,14 @@ final class RepairObsoleteEntryFinder {
         view.partitionIds(bucketId).forEach(id -> logs.put(id, new Log()));
         for (SegmentFile file : view.segments(bucketId)) {
             if (file.hasFrames()) {
-                try (FrameWalk frames = view.walk(RepairPlanner.withEnd(view, file), bytesRead)) {
+                try (FrameWalk frames =
+                        view.walkFrames(RepairPlanner.withEnd(view, file), bytesRead)) {
                     while (frames.next()) {
-                        read(file, frames.frame(), frames.damage());
+                        read(file, frames.frame(), frames.corruptRange());
                     }
                 }
             } else if (file.kind() == SegmentFile.Kind.MISSING) {
-                hide(view.meta().segmentSizeBytes());
+                hide(view.metadata().segmentSizeBytes());
             }
         }
         for (Log log : logs.values()) {
@@ -97,19 +98,19 @@ final class RepairObsoleteEntryFinder {
         }
     }
 
-    private void read(SegmentFile file, FrameReader frame, @Nullable CorruptRange damage)
+    private void read(SegmentFile file, FrameReader frame, @Nullable CorruptRange corruption)
             throws IOException {
-        if (damage != null && damage.entry() == null) {
-            ByteRange range = ByteRange.of(damage, file);
+        if (corruption != null && corruption.entryHeader() == null) {
+            ByteRange range = ByteRange.of(corruption, file);
             hiddenRanges.computeIfAbsent(file.id(), _ -> new ArrayList<>()).add(range);
-            hide(range.hasEnd() ? range.end() - range.start() : view.meta().segmentSizeBytes());
+            hide(range.hasEnd() ? range.end() - range.start() : view.metadata().segmentSizeBytes());
         } else if (frame.kind().isLogEntry()) {
             Log log = logs.get(frame.partitionId());
             if (log != null) {
-                log.onEntry(frame, /* isCorrupt= */ damage != null);
+                log.onEntry(frame, /* isCorrupt= */ corruption != null);
             }
         } else if (frame.kind() == FrameKind.CHECKPOINT) {
-            carriedEnd = frame.fileOffset() + frame.storedBytes() + frame.carriedBytes();
+            carriedEnd = frame.fileOffset() + frame.storedBytes() + frame.carriedOverBytes();
             for (Position position : frame.checkpoint()) {
                 Log log = logs.get(position.partitionId());
                 if (log != null) {
@@ -117,7 +118,7 @@ final class RepairObsoleteEntryFinder {
                 }
             }
         } else if (frame.kind() == FrameKind.REPLICAS) {
-            for (ReplicaState state : frame.replicas()) {
+            for (ReplicaState state : frame.replicaStates()) {
                 Log log = logs.get(state.partitionId());
                 if (log != null) {
                     log.onWatermark(state.watermark());
@@ -129,7 +130,7 @@ final class RepairObsoleteEntryFinder {
     private void hide(long lengthBytes) {
         logs.values().forEach(Log::endCarryOver);
         hiddenBytes += lengthBytes;
-        logs.values().forEach(log -> log.damages++);
+        logs.values().forEach(log -> log.corruptions++);
     }
 
     private void discard(Frame frame) {
@@ -146,7 +147,8 @@ final class RepairObsoleteEntryFinder {
         if (frame.digest != null && place.lastLogIndex() + 1 == next.logIndex()) {
             return frame.digest == next.chain();
         }
-        long replacementBytes = (next.logIndex() - place.logIndex()) * FrameEncoder.lengthOfEmpty();
+        long replacementBytes =
+                (next.logIndex() - place.logIndex()) * FrameEncoder.lengthOfEmptyFrame();
         return place.endSequence() <= next.firstSequence()
                 && place.term() < next.term()
                 && (bytesBetween < replacementBytes
@@ -174,12 +176,13 @@ final class RepairObsoleteEntryFinder {
                         new PartitionKey(0, 0),
                         /* salt= */ 0);
         ByteBuffer buffer =
-                ByteBuffer.allocate((int) FrameEncoder.lengthOfEmpty())
+                ByteBuffer.allocate((int) FrameEncoder.lengthOfEmptyFrame())
                         .order(ByteOrder.LITTLE_ENDIAN);
         var stamp =
                 new FrameStamp(
                         frame.segment, frame.range.end(), /* durableEnd= */ 0, /* watermark= */ 0);
-        return new FrameEncoder().encodeEntry(buffer, stamp, start, new byte[0]) == next.chain();
+        return new FrameEncoder().encodeControlEntry(buffer, stamp, start, new byte[0])
+                == next.chain();
     }
 
     /**
@@ -200,7 +203,7 @@ final class RepairObsoleteEntryFinder {
                     boolean continues;
 
                     @Override
-                    public void number(long keyHigh, long partitionId, long sequence, long offset) {
+                    public void visit(long keyHigh, long partitionId, long sequence, long offset) {
                         hasFrame |= frame.range.contains(offset);
                         boolean isOwn = partitionId == frame.partitionId;
                         reachesNext |= isOwn && sequence == next.firstSequence() - 1;
@@ -214,7 +217,7 @@ final class RepairObsoleteEntryFinder {
                     }
                 };
         new IndexCheck(view.device(), SegmentId.bucketDirectory(frame.segment.bucketId()))
-                .showSegment(frame.segment.segmentNumber(), listed, (_, _, _, _) -> {});
+                .visitSegmentEntries(frame.segment.segmentNumber(), listed, (_, _, _, _) -> {});
         return listed.hasFrame
                 && (hidden.isEmpty()
                         || listed.hasHiddenEvent
@@ -226,10 +229,10 @@ final class RepairObsoleteEntryFinder {
         final List<Frame> pending = new ArrayList<>();
 
         /** Counts the corrupt ranges and offline marks that concern this log. */
-        int damages;
+        int corruptions;
 
-        /** The value of {@link #damages} before the last committed entry. */
-        int settledDamages;
+        /** The value of {@link #corruptions} before the last committed entry. */
+        int settledCorruptions;
 
         long watermark;
 
@@ -242,8 +245,8 @@ final class RepairObsoleteEntryFinder {
         @Nullable Frame newest;
 
         void onEntry(FrameReader entry, boolean isCorrupt) throws IOException {
-            int before = damages;
-            damages += isCorrupt ? 1 : 0;
+            int before = corruptions;
+            corruptions += isCorrupt ? 1 : 0;
             Frame frame =
                     new Frame(
                             entry.partitionId(),
@@ -294,9 +297,9 @@ final class RepairObsoleteEntryFinder {
 
         void onCheckpoint(Position end) throws IOException {
             endCarryOver();
-            if (end.damaged()) {
+            if (end.corrupted()) {
                 isMarked = true;
-                damages++;
+                corruptions++;
                 return;
             }
             long index = end.lastLogIndex() + 1;
@@ -307,7 +310,7 @@ final class RepairObsoleteEntryFinder {
                     pending,
                     new Place(index, index, end.lastTerm(), sequence, sequence, end.digest()),
                     hiddenBytes);
-            settledDamages = damages;
+            settledCorruptions = corruptions;
         }
 
         /** Ignores entries before a hidden range: the watermark may refer to their replacements. */
@@ -331,7 +334,8 @@ final class RepairObsoleteEntryFinder {
             while (!pending.isEmpty() && pending.getLast().place.logIndex() >= logIndex) {
                 removed.add(pending.removeLast());
             }
-            if (damages == (pending.isEmpty() ? settledDamages : pending.getLast().damages)) {
+            if (corruptions
+                    == (pending.isEmpty() ? settledCorruptions : pending.getLast().corruptions)) {
                 return removed;
             }
             removed.forEach(RepairObsoleteEntryFinder.this::discard);
@@ -343,7 +347,7 @@ final class RepairObsoleteEntryFinder {
             if (count > 0) {
                 Frame last = pending.remove(count - 1);
                 settle(pending.subList(0, count - 1), last.place, last.hiddenBytes);
-                settledDamages = last.damages;
+                settledCorruptions = last.corruptions;
             }
         }
 

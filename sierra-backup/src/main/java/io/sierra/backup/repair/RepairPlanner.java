@@ -72,14 +72,14 @@ public final class RepairPlanner {
         this.acceptedAt = acceptedAt;
         this.bytesRead = bytesRead;
         this.patched = new PatchedStoreView(store.device());
-        this.view = StoreFiles.of(patched, store.meta());
+        this.view = StoreFiles.of(patched, store.metadata());
         this.patcher = new SegmentPatcher(store, view, backups, bytesRead, problems::add);
     }
 
     /** Estimates the bytes that {@link #plan} will read. */
     public static long plannedBytes(StoreFiles store) throws IOException {
         long data = 0;
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             for (SegmentFile segment : store.segments(bucketId)) {
                 data += segment.dataBytes();
             }
@@ -104,10 +104,10 @@ public final class RepairPlanner {
     }
 
     private RepairPlan plan() throws IOException {
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             planBucket(bucketId);
         }
-        new StoreCheck(view, new FindingCollector()).verify(StoreCheck.threads());
+        new StoreCheck(view, new FindingCollector()).verify(StoreCheck.defaultThreadCount());
         return new RepairPlan(
                 StoreMetadataPatcher.isNeeded(store),
                 beforehand,
@@ -123,7 +123,7 @@ public final class RepairPlanner {
     private void planBucket(int bucketId) throws IOException {
         NavigableSet<Integer> affected = new TreeSet<>();
         List<SegmentFile> remaining =
-                store.isMissing(bucketId)
+                store.isBucketMissing(bucketId)
                         ? patchMissingBucket(bucketId, affected)
                         : patchLostNewest(bucketId, affected);
         for (SegmentFile segment : remaining.reversed()) { // each records its predecessor's end
@@ -145,14 +145,15 @@ public final class RepairPlanner {
             if (!patched.patchesOf(path).isEmpty()) {
                 segments.add(new SegmentRepair(segment.id(), patched.patchesOf(path)));
                 if (segment.hasSuccessor()
-                        && store.meta().features().contains(FormatFeatures.EXPIRED)) {
+                        && store.metadata().features().contains(FormatFeatures.EXPIRED)) {
                     // The index may lack events that a copy restores, which no check can detect.
                     int number = segment.id().segmentNumber();
                     badIndexes.add(new BadIndex(bucketId, number, number));
                 }
             }
         }
-        NavigableSet<Integer> offline = new TreeSet<>(view.damageNotes(bucketId).keySet());
+        NavigableSet<Integer> offline =
+                new TreeSet<>(view.corruptionByPartition(bucketId).keySet());
         offline.retainAll(checkpoints.intactPartitions());
         if (!offline.isEmpty()) {
             backInService.put(bucketId, offline);
@@ -207,7 +208,7 @@ public final class RepairPlanner {
     /** Returns the newest segment if it is entirely lost. A backed-up store had a segment 0. */
     private Optional<SegmentId> lostNewest(int bucketId, List<SegmentFile> begun) {
         if (begun.isEmpty()) {
-            return Optional.of(store.segment(bucketId, 0));
+            return Optional.of(store.segmentId(bucketId, 0));
         }
         SegmentFile last = begun.getLast();
         return last.kind() == SegmentFile.Kind.MISSING ? Optional.of(last.id()) : Optional.empty();
@@ -227,14 +228,14 @@ public final class RepairPlanner {
                         List.of());
         LogEnd end = LogEnd.of(0, List.of());
         if (!before.isEmpty() && before.getLast().hasFrames()) {
-            end = LogEnd.scan(store.walk(before.getLast(), _ -> {}));
+            end = LogEnd.scan(store.walkFrames(before.getLast(), _ -> {}));
         }
         return patcher.patchNewest(file, end);
     }
 
     /** Plans the acceptance of a bucket's losses; returns the affected partitions. */
     private Set<Integer> acceptLosses(int bucketId, Instant now) throws IOException {
-        if (store.meta().features().contains(FormatFeatures.REPLICAS)) {
+        if (store.metadata().features().contains(FormatFeatures.REPLICAS)) {
             new RepairObsoleteEntryFinder(view, bucketId, bytesRead)
                     .forEachFiller((id, filler) -> patched.add(id.dataFile(), filler));
         }
@@ -258,29 +259,31 @@ public final class RepairPlanner {
 
     /** Returns the segment with its end reread from the next header, which may just be patched. */
     static SegmentFile withEnd(StoreFiles view, SegmentFile segment) throws IOException {
-        return segment.hasSuccessor() ? segment.endingAt(view.dataEnd(segment.id())) : segment;
+        return segment.hasSuccessor()
+                ? segment.withDataEnd(view.dataEndOffset(segment.id()))
+                : segment;
     }
 
     /** Collects the lost data and corrupt indexes found by verifying the patched store. */
     private final class FindingCollector implements StoreCheckListener {
         @Override
-        public void read(long lengthBytes) {
+        public void onBytesRead(long lengthBytes) {
             bytesRead.accept(lengthBytes);
         }
 
         @Override
-        public synchronized void found(StoreCheckFinding finding) {
+        public synchronized void onFinding(StoreCheckFinding finding) {
             if (finding.kind() == Kind.DATA) {
                 lost.add(finding);
             }
         }
 
         @Override
-        public synchronized void badIndex(int bucketId, int firstSegment, int lastSegment) {
+        public synchronized void onCorruptIndex(int bucketId, int firstSegment, int lastSegment) {
             badIndexes.add(new BadIndex(bucketId, firstSegment, lastSegment));
         }
 
         @Override
-        public void noted(String note) {}
+        public void onNote(String note) {}
     }
 }

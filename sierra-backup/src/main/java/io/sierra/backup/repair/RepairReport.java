@@ -98,7 +98,7 @@ public final class RepairReport {
             indexes.add(
                     index.firstSegment() == index.lastSegment()
                             ? store.describe(
-                                    store.segment(index.bucketId(), index.firstSegment())
+                                    store.segmentId(index.bucketId(), index.firstSegment())
                                             .directory())
                             : "bucket %d, segments %d to %d"
                                     .formatted(
@@ -151,7 +151,7 @@ public final class RepairReport {
         }
         for (StoreCheckFinding finding : plan.lost()) {
             lines.add("LOST: " + finding.problem());
-            finding.lostLines().forEach(line -> lines.add("  lost: " + line));
+            finding.describeLosses().forEach(line -> lines.add("  lost: " + line));
         }
         plan.problems().forEach(problem -> lines.add("note: " + problem));
         if (plan.lost().isEmpty()) {

@@ -45,9 +45,9 @@ final class RepairedSegmentEraser implements ColdStorageMover.Eraser {
         this.listener = listener;
         this.repairedView = repairedView;
         if (has(FormatFeatures.ERASURES)) {
-            for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+            for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
                 firstPendingByBucket.add(
-                        CompactionCheckpoint.firstPendingIn(store.device(), bucketId));
+                        CompactionCheckpoint.readFirstPendingTombstones(store.device(), bucketId));
             }
         }
     }
@@ -58,10 +58,10 @@ final class RepairedSegmentEraser implements ColdStorageMover.Eraser {
             SegmentEraser eraser =
                     new SegmentEraser(
                             segment,
-                            erasuresOf(segment.bucketId())::erase,
+                            erasuresOf(segment.bucketId())::isErased,
                             /* isObsolete= */ _ -> false);
-            long dataEnd = store.dataEnd(segment);
-            if (eraser.isNeeded(store.device().openForReading(segment.dataFile()), dataEnd)) {
+            long dataEnd = store.dataEndOffset(segment);
+            if (eraser.needsRewrite(store.device().openForReading(segment.dataFile()), dataEnd)) {
                 long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
                 RestoreDirectory.rewrite(store.device(), segment, dataEnd, eraser, nowNanos);
             }
@@ -83,7 +83,7 @@ final class RepairedSegmentEraser implements ColdStorageMover.Eraser {
         long limit =
                 HeapBudgetPlan.CURRENT.heapBytes()
                         / HEAP_BYTES_PER_TOMBSTONE
-                        / store.meta().bucketCount();
+                        / store.metadata().bucketCount();
         IntToLongFunction firstPending = firstPendingByBucket.get(bucketId);
         TombstoneSet erasures = new TombstoneSet();
         long omitted = 0;
@@ -98,7 +98,7 @@ final class RepairedSegmentEraser implements ColdStorageMover.Eraser {
                 }
                 boolean wasApplied =
                         tombstone.number() < firstPending.applyAsLong(tombstone.partitionId());
-                if ((isCommitted || wasApplied) && erasures.count() < limit) {
+                if ((isCommitted || wasApplied) && erasures.inMemoryCount() < limit) {
                     erasures.add(tombstone);
                 } else {
                     omitted++;
@@ -106,7 +106,7 @@ final class RepairedSegmentEraser implements ColdStorageMover.Eraser {
             }
         }
         if (omitted > 0) {
-            listener.warning(
+            listener.onWarning(
                     "bucket %d: the repair leaves %,d erasures to the server, so their events may be in cold storage until its next compaction"
                             .formatted(bucketId, omitted));
         }
@@ -121,6 +121,6 @@ final class RepairedSegmentEraser implements ColdStorageMover.Eraser {
     }
 
     private boolean has(String feature) {
-        return store.meta().features().contains(feature);
+        return store.metadata().features().contains(feature);
     }
 }

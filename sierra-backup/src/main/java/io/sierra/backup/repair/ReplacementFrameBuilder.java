@@ -63,7 +63,7 @@ final class ReplacementFrameBuilder {
         add(
                 lengthBytes,
                 (buffer, stamp, length) ->
-                        encoder.encodeHole(
+                        encoder.encodeGapMarker(
                                 FrameKind.LOST, buffer, stampOf(stamp, entries), entries, length));
     }
 
@@ -72,14 +72,14 @@ final class ReplacementFrameBuilder {
      * the entries around it. A guessed end commits at once, so that its sequences are never reused.
      */
     private static FrameStamp stampOf(FrameStamp stamp, LostEntries entries) {
-        long watermark = entries.hasGuessedEnd() ? entries.endSequence() : 0;
+        long watermark = entries.hasEstimatedEnd() ? entries.endSequence() : 0;
         return new FrameStamp(stamp.segment(), stamp.fileOffset(), stamp.durableEnd(), watermark);
     }
 
     void addDurableEnd() {
         add(
-                FrameEncoder.lengthOfEmpty(),
-                (buffer, stamp, _) -> encoder.encodeDurableEnd(buffer, stamp));
+                FrameEncoder.lengthOfEmptyFrame(),
+                (buffer, stamp, _) -> encoder.encodeDurableEndMarker(buffer, stamp));
     }
 
     /**
@@ -87,7 +87,7 @@ final class ReplacementFrameBuilder {
      * No filler leaves a remainder that is too short for a header.
      */
     void fill(long to) {
-        long shortest = FrameEncoder.lengthOfEmpty();
+        long shortest = FrameEncoder.lengthOfEmptyFrame();
         while (end < to) {
             long left = to - end;
             long length = Math.min(left, MAX_FILLER_BYTES);

@@ -53,12 +53,12 @@ final class SafeCheckpointPositionFinder {
     /** Follows a partition in a walk that has not read any frame yet. */
     SafeCheckpointPositionFinder(int partitionId, LogWalk walk) {
         log = new PartitionLogTracker<>(partitionId);
-        walk.followInto(log);
+        walk.trackPartition(log);
     }
 
     void onMark(SegmentId segment, Position marked) {
-        Position recorded = log.misfitOf(marked) == null ? withoutMark(marked) : null;
-        Mark mark = new Mark(recorded, log.position(/* damaged= */ false));
+        Position recorded = log.mismatchReason(marked) == null ? withoutMark(marked) : null;
+        Mark mark = new Mark(recorded, log.endPosition(/* damaged= */ false));
         marks.put(segment, mark);
         replaceable.put(segment, mark);
     }
@@ -95,7 +95,7 @@ final class SafeCheckpointPositionFinder {
     }
 
     private boolean isEndCommitted(Mark mark) {
-        return log.confirmedIndex() >= mark.end.lastLogIndex();
+        return log.committedIndex() >= mark.end.lastLogIndex();
     }
 
     private static Position withoutMark(Position position) {

@@ -57,17 +57,17 @@ final class SegmentCheckpointPatcher implements LogWalk.Listener {
             throws IOException {
         partitionIds = view.partitionIds(bucketId);
         walk = new LogWalk(partitionIds, this);
-        if (view.meta().features().contains(FormatFeatures.REPLICAS)) {
+        if (view.metadata().features().contains(FormatFeatures.REPLICAS)) {
             partitionIds.forEach(
                     id -> replicas.put(id, new SafeCheckpointPositionFinder(id, walk)));
         }
         for (SegmentFile segment : view.segments(bucketId)) {
             if (segment.hasFrames()) {
-                try (FrameWalk frames = view.walk(segment, bytesRead)) {
-                    walk.read(frames);
+                try (FrameWalk frames = view.walkFrames(segment, bytesRead)) {
+                    walk.replayAll(frames);
                 }
             } else if (segment.kind() == SegmentFile.Kind.MISSING) {
-                walk.noteDamage(CorruptRange.atHead(segment.id(), "missing"));
+                walk.recordCorruption(CorruptRange.ofSegmentHeader(segment.id(), "missing"));
             }
         }
     }
@@ -81,13 +81,13 @@ final class SegmentCheckpointPatcher implements LogWalk.Listener {
         Map<Integer, Position> logEnds = new HashMap<>();
         for (Position position : positions) {
             int id = position.partitionId();
-            if (position.damaged() && isWhole(id)) {
+            if (position.corrupted() && isWhole(id)) {
                 logEnds.put(id, walk.positionOf(id));
                 SafeCheckpointPositionFinder replica = replicas.get(id);
                 if (replica != null) {
                     replica.onMark(frame.segment(), position);
                 }
-            } else if (position.damaged()) {
+            } else if (position.corrupted()) {
                 marked.add(id);
             }
         }
@@ -96,13 +96,13 @@ final class SegmentCheckpointPatcher implements LogWalk.Listener {
                     new FrameStamp(
                             frame.segment(),
                             frame.fileOffset(),
-                            frame.durableEnd(),
+                            frame.durableEndOffset(),
                             frame.watermark());
             checkpoints.add(
                     new MarkedCheckpoint(
                             stamp,
                             positions,
-                            frame.carriedBytes(),
+                            frame.carriedOverBytes(),
                             (int) frame.lengthBytes(),
                             frame.storedBytes(),
                             logEnds));
@@ -180,6 +180,6 @@ final class SegmentCheckpointPatcher implements LogWalk.Listener {
     private boolean isWhole(int partitionId) {
         return partitionIds.contains(partitionId)
                 && !marked.contains(partitionId)
-                && walk.isWhole(partitionId);
+                && walk.isIntact(partitionId);
     }
 }

@@ -72,7 +72,7 @@ record SegmentPatch(
     static List<SegmentPatch> unknownEnd(SegmentId segment, long end, long lengthBytes) {
         ByteBuffer mark =
                 ByteBuffer.allocate(FrameReader.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        new FrameEncoder().encodeUnknownEnd(mark, new FrameStamp(segment, end, end, 0));
+        new FrameEncoder().encodeUnknownEndMarker(mark, new FrameStamp(segment, end, end, 0));
         return List.of(
                 zeros(end, Math.max(end, lengthBytes), Source.Generated.UNKNOWN_END),
                 of(mark, end, Source.Generated.UNKNOWN_END));

@@ -90,7 +90,7 @@ final class SegmentPatcher {
         this.bytesRead = bytesRead;
         this.onProblem = onProblem;
         if (backups.isPresent()) {
-            BackupTarget.Contents contents = backups.get().contents();
+            BackupTarget.Contents contents = backups.get().readContents();
             contents.problems().forEach(onProblem);
             // The segments of another store, or of a network backup, have other offsets and
             // checksums.
@@ -98,7 +98,8 @@ final class SegmentPatcher {
             this.newestFirst =
                     contents.readable().reversed().stream()
                             .filter(backup ->
-                                    isSameClone && backup.storeId().equals(store.meta().storeId()))
+                                    isSameClone
+                                            && backup.storeId().equals(store.metadata().storeId()))
                             .toList();
             if (newestFirst.size() < contents.readable().size()) {
                 onProblem.accept(
@@ -118,7 +119,7 @@ final class SegmentPatcher {
             SegmentHeader header,
             boolean isEndKnown) {
         boolean isOfAcceptedLoss() {
-            return patch.isOfAcceptedLoss() || (patch.start() == 0 && header.isOfAcceptedLoss());
+            return patch.isOfAcceptedLoss() || (patch.start() == 0 && header.hasAcceptedLoss());
         }
     }
 
@@ -145,7 +146,7 @@ final class SegmentPatcher {
     }
 
     private boolean mayBeHealed(SegmentFile segment) {
-        return view.meta().features().contains(FormatFeatures.REPLICAS)
+        return view.metadata().features().contains(FormatFeatures.REPLICAS)
                 && segment.hasFrames()
                 && segment.dataEnd() != SegmentFile.UNKNOWN_END;
     }
@@ -191,7 +192,7 @@ final class SegmentPatcher {
                         new SegmentPatch.Source.Copy(target.describe(copy)),
                         contents.events(),
                         List.of());
-        return rebuilder.rebuild(start, target.walk(copy, segment.id()));
+        return rebuilder.rebuild(start, target.walkFrames(copy, segment.id()));
     }
 
     private boolean hasSameAcceptedLosses(SegmentFile segment, BackupSegmentScan copy)
@@ -205,7 +206,7 @@ final class SegmentPatcher {
 
     /** Returns true if the segment may have different GONE frames than its copies. */
     private boolean mayBeRewritten(SegmentFile segment) {
-        return view.meta().features().contains(FormatFeatures.EXPIRED)
+        return view.metadata().features().contains(FormatFeatures.EXPIRED)
                 && segment.hasFrames()
                 && segment.dataEnd() != SegmentFile.UNKNOWN_END;
     }
@@ -248,8 +249,8 @@ final class SegmentPatcher {
                         : corrupt.getLast().end();
         CompactedSegmentRepairer merger =
                 new CompactedSegmentRepairer(
-                        view.walk(segment, _ -> {}),
-                        target.walk(copy, id),
+                        view.walkFrames(segment, _ -> {}),
+                        target.walkFrames(copy, id),
                         copy.lengthBytes(),
                         end);
         require(
@@ -257,7 +258,7 @@ final class SegmentPatcher {
                 copy,
                 "is not used: its log differs from the store's log");
         List<SegmentPatch> restOfRuns =
-                merger.restOfRuns(target.walk(copy, id), nextCheckpoint(segment));
+                merger.restOfRuns(target.walkFrames(copy, id), nextCheckpoint(segment));
         if (restOfRuns == null) {
             return List.of();
         }
@@ -290,7 +291,7 @@ final class SegmentPatcher {
         boolean isComplete = copy.lengthBytes() == segment.dataEnd();
         require(contents.isWhole(), copy, "is not used: it is also corrupt");
         require(
-                !view.meta().features().contains(FormatFeatures.REPLICAS)
+                !view.metadata().features().contains(FormatFeatures.REPLICAS)
                         || !new SegmentStartMismatchCheck(view, segment)
                                 .hasMovedFrom(contents.start()),
                 copy,
@@ -310,7 +311,7 @@ final class SegmentPatcher {
     }
 
     private long erasedNanosOf(SegmentFile segment) throws IOException {
-        return segment.hasFrames() ? view.erasedNanos(segment.id()) : 0;
+        return segment.hasFrames() ? view.lastCompactionNanos(segment.id()) : 0;
     }
 
     /** Returns true if the bucket has all its data from some backup that includes this copy. */
@@ -329,8 +330,8 @@ final class SegmentPatcher {
                 if (own.kind() == Kind.MISSING
                         || (own.hasFrames()
                                 && new CompactedSegmentRepairer(
-                                                view.walk(own, _ -> {}),
-                                                backups.orElseThrow().walk(last, own.id()),
+                                                view.walkFrames(own, _ -> {}),
+                                                backups.orElseThrow().walkFrames(last, own.id()),
                                                 last.lengthBytes(),
                                                 /* end= */ 0)
                                         .agrees(/* isCopyRewritten= */ false))
@@ -346,12 +347,12 @@ final class SegmentPatcher {
     private boolean hasLogEndsOf(SegmentCopy copy, List<SegmentFile> segments) throws IOException {
         int number = copy.segmentNumber();
         LogWalk walk = new LogWalk(view.partitionIds(copy.bucketId()), new LogWalk.Listener() {});
-        try (FrameWalk frames = backups.orElseThrow().walk(copy, segments.get(number).id())) {
-            walk.read(frames);
+        try (FrameWalk frames = backups.orElseThrow().walkFrames(copy, segments.get(number).id())) {
+            walk.replayAll(frames);
         }
         Map<Integer, LogEntryPresenceCheck.Entry> ends = new HashMap<>();
         for (Position end : walk.positions()) {
-            if (!walk.isWhole(end.partitionId())) {
+            if (!walk.isIntact(end.partitionId())) {
                 return false;
             }
             ends.put(
@@ -360,7 +361,7 @@ final class SegmentPatcher {
                             end.lastLogIndex(), end.digest(), /* mayBeAbsent= */ false));
         }
         return !ends.isEmpty()
-                && new LogEntryPresenceCheck(view, ends).findsAllAround(segments, number);
+                && new LogEntryPresenceCheck(view, ends).containsAllEntries(segments, number);
     }
 
     /** Returns the last segment that the backups have of a missing bucket. */
@@ -438,8 +439,8 @@ final class SegmentPatcher {
             long from = Math.max(range.start(), SegmentHeader.LENGTH_BYTES);
             if (!longer.equals(copy)
                     && !new FrameComparison(
-                                    target.walk(longer, segment.id()).from(from),
-                                    target.walk(copy, segment.id()),
+                                    target.walkFrames(longer, segment.id()).startingAt(from),
+                                    target.walkFrames(copy, segment.id()),
                                     copy.lengthBytes(),
                                     /* isOlder= */ false)
                             .isSameLog) {
@@ -485,11 +486,11 @@ final class SegmentPatcher {
         if (headerOf(segment) == null) {
             ranges.add(new ByteRange(0, SegmentHeader.LENGTH_BYTES));
         }
-        try (FrameWalk frames = view.walk(segment, bytesRead)) {
+        try (FrameWalk frames = view.walkFrames(segment, bytesRead)) {
             while (frames.next()) {
-                CorruptRange damage = frames.damage();
-                if (damage != null) {
-                    ranges.add(ByteRange.of(damage, segment));
+                CorruptRange corruption = frames.corruptRange();
+                if (corruption != null) {
+                    ranges.add(ByteRange.of(corruption, segment));
                 }
             }
             if (hasUnknownEnd(segment) && ranges.stream().allMatch(ByteRange::hasEnd)) {
@@ -500,7 +501,7 @@ final class SegmentPatcher {
     }
 
     private @Nullable SegmentHeader headerOf(SegmentFile segment) throws IOException {
-        return segment.hasFrames() && view.headerDamage(segment.id()) == null
+        return segment.hasFrames() && view.headerCorruption(segment.id()) == null
                 ? view.header(segment.id())
                 : null;
     }
@@ -512,7 +513,7 @@ final class SegmentPatcher {
             for (SegmentCopy copy : manifest.segments()) {
                 if (copy.bucketId() == id.bucketId()
                         && copy.segmentNumber() == id.segmentNumber()
-                        && copy.damages().isEmpty()) {
+                        && copy.corruptions().isEmpty()) {
                     copies.putIfAbsent(copy.file(), copy);
                 }
             }
@@ -582,8 +583,8 @@ final class SegmentPatcher {
         boolean isOlder = own != null && own.lossAcceptedNanos() > header.lossAcceptedNanos();
         FrameComparison comparison =
                 new FrameComparison(
-                        view.walk(segment, _ -> {}),
-                        backups.orElseThrow().walk(copy, segment.id()),
+                        view.walkFrames(segment, _ -> {}),
+                        backups.orElseThrow().walkFrames(copy, segment.id()),
                         copy.lengthBytes(),
                         isOlder);
         boolean agrees = comparison.isSameLog && (!comparison.endsEarly || hasUnknownEnd(segment));
@@ -630,12 +631,12 @@ final class SegmentPatcher {
             SegmentFile segment, ByteRange range, long end, BackupSegmentScan copy)
             throws IOException {
         if (isLostNewest(segment)
-                || range.start() <= view.unreadOffset(segment.id())
+                || range.start() <= view.firstUnreadableOffset(segment.id())
                 || end > segment.lengthBytes()
                 || (end == segment.lengthBytes() && copy.endsWithEntry)) {
             return false;
         }
-        try (ValidFrameFinder own = view.lookInto(segment.id())) {
+        try (ValidFrameFinder own = view.openFrameFinder(segment.id())) {
             return own.isZeroFrom(end) && !own.isZeroFrom(copy.lastFrameStart);
         }
     }

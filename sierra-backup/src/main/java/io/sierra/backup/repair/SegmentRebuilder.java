@@ -45,15 +45,18 @@ final class SegmentRebuilder {
         PatchedStoreView patched = new PatchedStoreView(store.device());
         patches.forEach(patch -> patched.add(segment.id().dataFile(), patch));
         LogWalk walk = new LogWalk(partitionIds, new LogWalk.Listener() {});
-        try (FrameWalk frames = StoreFiles.of(patched, store.meta()).walk(segment, _ -> {})) {
-            walk.read(frames);
+        try (FrameWalk frames =
+                StoreFiles.of(patched, store.metadata()).walkFrames(segment, _ -> {})) {
+            walk.replayAll(frames);
         }
         Map<Integer, Position> ends = new HashMap<>();
-        partitionIds.forEach(id -> ends.put(id, Position.none(id)));
+        partitionIds.forEach(id -> ends.put(id, Position.empty(id)));
         nextCheckpoint.forEach(end -> ends.put(end.partitionId(), end));
         return ends.values().stream()
-                .allMatch(
-                        end -> !end.damaged() && walk.fits(end) && walk.isWhole(end.partitionId()));
+                .allMatch(end ->
+                        !end.corrupted()
+                                && walk.isValidLogEnd(end)
+                                && walk.isIntact(end.partitionId()));
     }
 
     /**
@@ -66,10 +69,10 @@ final class SegmentRebuilder {
         Map<Integer, PartitionLogTracker<UncommittedEntry>> logs = logsOf(copy);
         MovedEntryPatchBuilder newer = new MovedEntryPatchBuilder(store, segment, start.end());
         Set<Integer> continued = new HashSet<>();
-        try (FrameWalk frames = store.walk(segment, _ -> {})) {
+        try (FrameWalk frames = store.walkFrames(segment, _ -> {})) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
-                if (frame.isLoss()) {
+                if (frame.isAcceptedLoss()) {
                     return List.of(); // a repair must not undo an accepted loss
                 }
                 PartitionLogTracker<UncommittedEntry> log =
@@ -81,7 +84,7 @@ final class SegmentRebuilder {
             }
         }
         long freeBytes = segment.dataEnd() - newer.end();
-        if (freeBytes != 0 && freeBytes < FrameEncoder.lengthOfEmpty()) {
+        if (freeBytes != 0 && freeBytes < FrameEncoder.lengthOfEmptyFrame()) {
             return List.of();
         }
         ReplacementFrameBuilder fillers = new ReplacementFrameBuilder(segment.id(), newer.end());
@@ -101,9 +104,9 @@ final class SegmentRebuilder {
         Map<Integer, PartitionLogTracker<UncommittedEntry>> logs = new HashMap<>();
         LogWalk walk = new LogWalk(List.of(), new LogWalk.Listener() {});
         partitionIds.forEach(
-                id -> walk.followInto(logs.computeIfAbsent(id, PartitionLogTracker::new)));
+                id -> walk.trackPartition(logs.computeIfAbsent(id, PartitionLogTracker::new)));
         try (copy) {
-            walk.read(copy);
+            walk.replayAll(copy);
         }
         return logs;
     }
@@ -111,13 +114,13 @@ final class SegmentRebuilder {
     /** Returns true if the log has the entry, or a committed entry in its place. */
     private static boolean covers(PartitionLogTracker<UncommittedEntry> log, FrameReader entry) {
         long index = entry.lastLogIndex();
-        if (index <= log.confirmedIndex()) {
+        if (index <= log.committedIndex()) {
             return true;
         }
         if (index >= log.lastLogIndex()) {
-            return index == log.lastLogIndex() && entry.digest() == log.digest();
+            return index == log.lastLogIndex() && entry.digest() == log.lastDigest();
         }
-        return log.unconfirmed().stream()
+        return log.uncommittedEntries().stream()
                 .anyMatch(next -> next.logIndex() == index + 1 && next.chain() == entry.digest());
     }
 }

@@ -26,14 +26,15 @@ record SegmentStartMismatchCheck(StoreFiles view, SegmentFile segment) {
             return false;
         }
         Map<Integer, Position> starts = new HashMap<>();
-        view.partitionIds(segment.id().bucketId()).forEach(id -> starts.put(id, Position.none(id)));
+        view.partitionIds(segment.id().bucketId())
+                .forEach(id -> starts.put(id, Position.empty(id)));
         checkpoint.forEach(start -> starts.put(start.partitionId(), start));
-        starts.values().removeIf(Position::damaged);
+        starts.values().removeIf(Position::corrupted);
         return hasEntryBefore(starts) || predecessorEndsAfter(starts);
     }
 
     private boolean hasEntryBefore(Map<Integer, Position> starts) throws IOException {
-        try (FrameWalk frames = view.walk(segment, _ -> {})) {
+        try (FrameWalk frames = view.walkFrames(segment, _ -> {})) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
                 Position start = frame.kind().isLogEntry() ? starts.get(frame.partitionId()) : null;
@@ -55,15 +56,16 @@ record SegmentStartMismatchCheck(StoreFiles view, SegmentFile segment) {
             return false;
         }
         LogWalk walk = new LogWalk(starts.keySet(), new LogWalk.Listener() {});
-        try (FrameWalk frames = view.walk(RepairPlanner.withEnd(view, predecessor), _ -> {})) {
-            walk.read(frames);
+        try (FrameWalk frames =
+                view.walkFrames(RepairPlanner.withEnd(view, predecessor), _ -> {})) {
+            walk.replayAll(frames);
         }
         // Uncommitted entries may follow the start, because the segment has copies of them.
         return starts.values().stream()
                 .anyMatch(start ->
-                        walk.isWhole(start.partitionId())
+                        walk.isIntact(start.partitionId())
                                 && walk.positionOf(start.partitionId()).lastLogIndex()
                                         > start.lastLogIndex()
-                                && !walk.fits(start));
+                                && !walk.isValidLogEnd(start));
     }
 }

@@ -79,18 +79,18 @@ public final class StoreMetadataPatcher {
 
     /** Returns true if {@code meta.json} on disk must be rewritten. */
     static boolean isNeeded(StoreFiles store) throws IOException {
-        return !StoreMetadata.readIfUndamaged(store.device()).equals(Optional.of(store.meta()));
+        return !StoreMetadata.readIfIntact(store.device()).equals(Optional.of(store.metadata()));
     }
 
     /** Returns the correct contents of {@code meta.json} if they differ from the file. */
     private Optional<StoreMetadata> restored() throws IOException {
-        List<BackupManifest> manifests = backups.contents().readable();
+        List<BackupManifest> manifests = backups.readContents().readable();
         if (manifests.isEmpty()
                 || device.list("buckets").isEmpty()
                 || !CloneId.matches(device, backups.device())) {
             return Optional.empty();
         }
-        Optional<StoreMetadata> found = StoreMetadata.readIfUndamaged(device);
+        Optional<StoreMetadata> found = StoreMetadata.readIfIntact(device);
         StoreMetadata inBackup = manifests.getLast().store();
         if (found.filter(meta -> matchesBackup(meta, inBackup)).isPresent()
                 || !areSegmentsOf(inBackup)) {
@@ -102,15 +102,17 @@ public final class StoreMetadataPatcher {
                 throw new IOException(
                         device.describe("")
                                 + " holds "
-                                + BackupDirectoryLayout.describeUnfinished(device));
+                                + BackupDirectoryLayout.describeUnfinishedRestore(device));
             }
         }
         StoreMetadata meta = inBackup;
         for (String feature : featuresAfter(manifests.getLast())) {
-            meta = meta.withAlso(feature);
+            meta = meta.withAddedFeature(feature);
         }
         return Optional.of(
-                hasCompressedSegment(meta) ? meta.withAlso(FormatFeatures.COMPRESSED) : meta);
+                hasCompressedSegment(meta)
+                        ? meta.withAddedFeature(FormatFeatures.COMPRESSED)
+                        : meta);
     }
 
     private boolean hasCompressedSegment(StoreMetadata meta) throws IOException {
@@ -118,7 +120,7 @@ public final class StoreMetadataPatcher {
             for (SegmentFile segment : StoreFiles.of(device, meta).segments(bucketId)) {
                 if (segment.hasFrames()) {
                     try (DeviceFile file = device.openForReading(segment.id().dataFile())) {
-                        if (file.compression() != null) {
+                        if (file.compressedSegment() != null) {
                             return true;
                         }
                     }
@@ -143,7 +145,7 @@ public final class StoreMetadataPatcher {
             Set<StreamKey> strayStreams = new HashSet<>();
             for (SegmentFile segment : store.segments(bucketId)) {
                 if (segment.hasFrames()) {
-                    try (FrameWalk frames = store.walk(segment, _ -> {})) {
+                    try (FrameWalk frames = store.walkFrames(segment, _ -> {})) {
                         while (frames.nextValid()) {
                             if (takesOver(frames.frame(), strayStreams)) {
                                 features.add(FormatFeatures.TAKEOVERS);
@@ -183,7 +185,7 @@ public final class StoreMetadataPatcher {
         if (frame.kind() == FrameKind.TERM_START) {
             features.add(FormatFeatures.REPLICAS);
         }
-        Tombstone tombstone = Tombstone.in(frame);
+        Tombstone tombstone = Tombstone.readFrom(frame);
         if (tombstone != null) {
             features.add(
                     tombstone.expiry() == null ? FormatFeatures.ERASURES : FormatFeatures.EXPIRED);
@@ -197,7 +199,7 @@ public final class StoreMetadataPatcher {
     /** Returns true if the file equals the backup's copy, except for features added later. */
     private static boolean matchesBackup(StoreMetadata meta, StoreMetadata inBackup) {
         return meta.features().containsAll(inBackup.features())
-                && meta.with(inBackup.features()).equals(inBackup);
+                && meta.withFeatures(inBackup.features()).equals(inBackup);
     }
 
     /** Returns true if at least one segment header names this store and none names another. */
@@ -206,12 +208,12 @@ public final class StoreMetadataPatcher {
         for (String bucket : device.list("buckets")) {
             String segments = "buckets/" + bucket + "/segments";
             for (String name : device.list(segments)) {
-                if (SegmentId.numberOf(name) < 0) {
+                if (SegmentId.parseDirectoryName(name) < 0) {
                     continue;
                 }
                 Optional<SegmentHeader> header = headerOf(segments + "/" + name + "/data.evts");
                 if (header.isPresent()) {
-                    if (!header.get().isOfStore(store.storeId())
+                    if (!header.get().belongsToStore(store.storeId())
                             || header.get().segment().bucketId() >= store.bucketCount()) {
                         return false;
                     }

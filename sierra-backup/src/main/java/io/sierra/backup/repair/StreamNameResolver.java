@@ -32,7 +32,7 @@ final class StreamNameResolver {
     private void find(
             StoreFiles store, SegmentFile segment, Set<StreamKey> left, LongConsumer bytesRead)
             throws IOException {
-        try (FrameWalk frames = store.walk(segment, bytesRead)) {
+        try (FrameWalk frames = store.walkFrames(segment, bytesRead)) {
             while (!left.isEmpty() && frames.nextValid()) {
                 if (frames.frame().kind().hasEvents()) {
                     find(frames.frame(), left);

@@ -68,7 +68,7 @@ final class UnrecoverableSegmentRange {
 
         /** Records as many versions as fit, preferring the last ones, which must not be reused. */
         void take(List<Versions> known, long availableBytes) {
-            int count = entries.withVersions(known).versionsThatFit(availableBytes);
+            int count = entries.withVersions(known).maxVersionRanges(availableBytes);
             entries = entries.withVersions(known.subList(known.size() - count, known.size()));
             forgotten = List.copyOf(known.subList(0, known.size() - count));
         }
@@ -88,7 +88,7 @@ final class UnrecoverableSegmentRange {
         this.range =
                 new ByteRange(
                         range.start(),
-                        Math.max(range.end(), range.start() + FrameEncoder.lengthOfEmpty()));
+                        Math.max(range.end(), range.start() + FrameEncoder.lengthOfEmptyFrame()));
         this.entry = entry;
     }
 

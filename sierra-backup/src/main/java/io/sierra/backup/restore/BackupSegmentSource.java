@@ -53,16 +53,16 @@ final class BackupSegmentSource {
         this.corrupt = corrupt;
         this.salvages = salvages;
         for (SegmentCopy copy : backup.segments()) {
-            Optional<StandbySegmentRecord> local = prepared.recordOf(backup.idOf(copy));
+            Optional<StandbySegmentRecord> local = prepared.recordOf(backup.segmentIdOf(copy));
             if (local.isPresent()) {
                 files.put(
                         copy,
                         new StoredFile(
                                 copy.lengthBytes(),
-                                local.get().dataFile().lengthBytes(),
+                                local.get().dataFileChecksum().lengthBytes(),
                                 local.get().isCompressed()));
             } else if (copy.file().isEmpty()) {
-                markCorrupt(copy, copy.damages());
+                markCorrupt(copy, copy.corruptions());
             } else {
                 workers.download(() -> examine(copy), file -> onExamined(copy, file));
             }
@@ -73,7 +73,9 @@ final class BackupSegmentSource {
     private StoredFile examine(SegmentCopy copy) throws IOException {
         try (DeviceFile file = source.device().openForReading(copy.file())) {
             return new StoredFile(
-                    BackupTarget.logBytes(file), file.stored().size(), file.compression() != null);
+                    BackupTarget.logLengthBytes(file),
+                    file.physicalFile().size(),
+                    file.compressedSegment() != null);
         } catch (NoSuchFileException _) {
             return StoredFile.MISSING;
         }
@@ -104,7 +106,7 @@ final class BackupSegmentSource {
 
     /** Returns true if the file is unusable, or was copied from a corrupt segment. */
     boolean isCorrupt(SegmentCopy copy) {
-        return corrupt.containsKey(copy) || !copy.damages().isEmpty();
+        return corrupt.containsKey(copy) || !copy.corruptions().isEmpty();
     }
 
     /** Throws if any file is known to be unusable, unless the restore salvages such files. */
@@ -120,7 +122,7 @@ final class BackupSegmentSource {
 
     /** Durably copies a file into a store, and returns the file's problems. Any thread. */
     List<String> download(SegmentCopy copy, Device store, SegmentCopier copier) throws IOException {
-        SegmentId segment = backup.idOf(copy);
+        SegmentId segment = backup.segmentIdOf(copy);
         store.createDirectories(segment.directory());
         List<String> problems = new ArrayList<>();
         long length = fileOf(copy).logBytes;
@@ -129,10 +131,10 @@ final class BackupSegmentSource {
                 // A rerun must not reuse a file whose sync has failed.
                 String path = segment.dataFile() + AtomicFile.TEMPORARY_SUFFIX;
                 SegmentCopier.Copied copied =
-                        copier.copy(file.stored(), file.stored().size(), store, path);
+                        copier.copy(file.physicalFile(), file.physicalFile().size(), store, path);
                 store.rename(path, segment.dataFile());
                 problems.addAll(copied.problems());
-                source.checksumProblem(copy, copied.sha256()).ifPresent(problems::add);
+                source.describeChecksumMismatch(copy, copied.sha256()).ifPresent(problems::add);
             }
         }
         if (length < copy.lengthBytes()) { // zeros stand in for the lost part of a salvaged segment

@@ -56,7 +56,7 @@ public final class BaseBackupCopier implements AutoCloseable {
         this.untilMillis = untilMillis;
         this.deltaBytes =
                 hasDeltas(manifest, untilMillis)
-                        ? new RecoveryPoints(source).bytesAfter(manifest)
+                        ? new RecoveryPoints(source).deltaBytesAfter(manifest)
                         : 0;
         this.device = device;
         this.settings = settings;
@@ -71,7 +71,7 @@ public final class BaseBackupCopier implements AutoCloseable {
         return BackupId.isBase(backup.id()) && BackupId.millisOf(backup.id()) < untilMillis;
     }
 
-    public StandbySegmentSet prepared() {
+    public StandbySegmentSet standbySegments() {
         return prepared;
     }
 
@@ -119,7 +119,7 @@ public final class BaseBackupCopier implements AutoCloseable {
                 new RestoreSpaceCheck(device, settings, cold, backup, kept, device.usableBytes());
         plan(space);
         if (!kept.isEmpty() && !prepared.isStandby()) {
-            listener.warning(
+            listener.onWarning(
                     "reusing %,d verified segments of an earlier attempt".formatted(kept.size()));
         }
         directory.begin(manifest.store().bucketCount());
@@ -136,16 +136,16 @@ public final class BaseBackupCopier implements AutoCloseable {
     private void plan(RestoreSpaceCheck space) throws IOException {
         long unindexedBytes =
                 manifest.segments().stream()
-                        .filter(copy -> !prepared.contains(manifest.idOf(copy)))
+                        .filter(copy -> !prepared.contains(manifest.segmentIdOf(copy)))
                         .mapToLong(SegmentCopy::lengthBytes)
                         .sum();
         // All data is copied, and then read for the indexes.
-        listener.planned(space.dataBytes() + unindexedBytes + 2 * deltaBytes);
+        listener.onBytesPlanned(space.dataBytes() + unindexedBytes + 2 * deltaBytes);
         if (deltaBytes > 0) {
             space.addDeltas(
                     deltaBytes,
                     /* mayShrink= */ untilMillis < Long.MAX_VALUE
-                            || new RecoveryPoints(source).mayDeleteAfter(manifest));
+                            || new RecoveryPoints(source).mayHaveTombstonesAfter(manifest));
         }
         space.requireFit();
     }

@@ -89,7 +89,7 @@ public final class ColdStorageMover {
     }
 
     /** Returns why no segment can move, with the remedy, or an empty string. */
-    public String obstacle() {
+    public String blockedReason() {
         if (!hasCheckedDirectory) {
             hasCheckedDirectory = true;
             obstacle = findObstacle();
@@ -106,7 +106,7 @@ public final class ColdStorageMover {
                     + " cold storage";
         }
         try {
-            return RestoreDrillArchiveGuard.objection(device, storeId, cloneId, open());
+            return RestoreDrillArchiveGuard.rejectionReason(device, storeId, cloneId, open());
         } catch (IOException e) {
             return describe(e);
         }
@@ -123,16 +123,16 @@ public final class ColdStorageMover {
     /** Returns the space that cold storage offers to this restore. */
     public long usableBytes() {
         try {
-            return obstacle().isEmpty() ? open().usableBytes() : 0;
+            return blockedReason().isEmpty() ? open().usableBytes() : 0;
         } catch (IOException _) {
             return Long.MAX_VALUE; // not every mount reports free space
         }
     }
 
     /** Returns why cold storage cannot take this much data. */
-    public Optional<String> problemWith(long lengthBytes) {
-        if (!obstacle().isEmpty()) {
-            return Optional.of(obstacle());
+    public Optional<String> describeSpaceShortage(long lengthBytes) {
+        if (!blockedReason().isEmpty()) {
+            return Optional.of(blockedReason());
         }
         return usableBytes() < lengthBytes
                 ? Optional.of("archive.directory has only %,d bytes free".formatted(usableBytes()))
@@ -140,13 +140,15 @@ public final class ColdStorageMover {
     }
 
     /** Warns if the moves have left too little local space for the server. */
-    public void warnIfShort(BulkWritePolicy rule) throws IOException {
+    public void warnIfLowOnDiskSpace(BulkWritePolicy rule) throws IOException {
         long localBytes = device.usableBytes();
-        if (settings.mayArchive() && rule.isShort(localBytes) && !obstacle().isEmpty()) {
-            listener.warning(obstacle());
+        if (settings.mayArchive()
+                && rule.isLowOnDiskSpace(localBytes)
+                && !blockedReason().isEmpty()) {
+            listener.onWarning(blockedReason());
         }
-        if (localBytes < rule.floorBytes()) {
-            listener.warning(
+        if (localBytes < rule.minFreeBytes()) {
+            listener.onWarning(
                     "only %,d bytes are free in %s, so the server may reject appends: enlarge the volume"
                             .formatted(localBytes, device.describe("")));
         }
@@ -160,7 +162,7 @@ public final class ColdStorageMover {
         return store.buckets().stream()
                 .anyMatch(bucket ->
                         bucket.state() instanceof Bucket.Open(BucketStore open)
-                                && open.archive().segments() > 0);
+                                && open.archiver().archivedSegmentCount() > 0);
     }
 
     /** Returns an archiver for the compactions of a store that the restore has opened. */
@@ -174,7 +176,7 @@ public final class ColdStorageMover {
 
     /** Allows an intact, sealed segment to move. */
     public void offer(SegmentId segment, BucketArchiver archive) {
-        if (!archive.has(segment.segmentNumber()) && !inGracePeriod.containsKey(segment)) {
+        if (!archive.isArchived(segment.segmentNumber()) && !inGracePeriod.containsKey(segment)) {
             candidates.put(segment, archive);
         }
     }
@@ -184,9 +186,9 @@ public final class ColdStorageMover {
         candidates.remove(segment);
         heldBack.remove(segment);
         inGracePeriod.remove(segment);
-        if (archive.isPending(segment.segmentNumber())) {
+        if (archive.hasPendingMove(segment.segmentNumber())) {
             try (DeviceFile file = device.openForReading(segment.dataFile())) {
-                inGracePeriod.put(segment, new Move(archive, file.stored().size()));
+                inGracePeriod.put(segment, new Move(archive, file.physicalFile().size()));
             }
         }
     }
@@ -198,7 +200,7 @@ public final class ColdStorageMover {
 
     /** Starts to move the oldest segment. Returns false if no segment can move. */
     public boolean moveNext() throws IOException {
-        if (candidates.isEmpty() || !obstacle().isEmpty()) {
+        if (candidates.isEmpty() || !blockedReason().isEmpty()) {
             return false;
         }
         Map.Entry<SegmentId, BucketArchiver> oldest = candidates.pollFirstEntry();
@@ -215,11 +217,11 @@ public final class ColdStorageMover {
      * move.
      */
     boolean moveHeldBack() throws IOException {
-        if (heldBack.isEmpty() || !obstacle().isEmpty()) {
+        if (heldBack.isEmpty() || !blockedReason().isEmpty()) {
             return false;
         }
         Map.Entry<SegmentId, BucketArchiver> oldest = heldBack.pollFirstEntry();
-        listener.warning(
+        listener.onWarning(
                 "the disk is nearly full, so %s moves to cold storage before all later erasures are known; the restore applies them to that file at its end"
                         .formatted(oldest.getKey().dataFile()));
         move(oldest.getKey(), oldest.getValue());
@@ -234,13 +236,13 @@ public final class ColdStorageMover {
 
     private void move(SegmentId segment, BucketArchiver archive) throws IOException {
         try {
-            archive.move(segment.segmentNumber(), () -> false);
+            archive.startMove(segment.segmentNumber(), () -> false);
         } catch (IOException e) {
             onFailure(segment, archive, describe(e));
             pause(RETRY_INTERVAL);
             return;
         }
-        if (archive.has(segment.segmentNumber())) {
+        if (archive.isArchived(segment.segmentNumber())) {
             failures = 0;
         }
         onChanged(segment, archive);
@@ -248,14 +250,14 @@ public final class ColdStorageMover {
             hasNamedDirectory = true;
             ColdFiles.directoryOf(device, segment)
                     .ifPresent(directory ->
-                            listener.warning(
+                            listener.onWarning(
                                     "disk space is short: moving the oldest segments to "
                                             + directory));
         }
     }
 
     private void onFailure(SegmentId segment, BucketArchiver archive, String problem) {
-        listener.warning(problem);
+        listener.onWarning(problem);
         offer(segment, archive);
         if (++failures >= MAX_CONSECUTIVE_FAILURES) {
             obstacle = problem;
@@ -269,20 +271,20 @@ public final class ColdStorageMover {
     }
 
     /** Verifies and links the copies whose grace period has passed. */
-    public void settle() throws IOException {
+    public void completeDueMoves() throws IOException {
         for (BucketArchiver archive :
                 inGracePeriod.values().stream().map(Move::archive).distinct().toList()) {
-            archive.settle(() -> false);
+            archive.completeDueMoves(() -> false);
         }
         Map.copyOf(inGracePeriod).forEach(this::forgetIfSettled);
     }
 
     private void forgetIfSettled(SegmentId segment, Move move) {
-        if (move.archive.isPending(segment.segmentNumber())) {
+        if (move.archive.hasPendingMove(segment.segmentNumber())) {
             return;
         }
         inGracePeriod.remove(segment);
-        if (move.archive.has(segment.segmentNumber())) {
+        if (move.archive.isArchived(segment.segmentNumber())) {
             failures = 0;
         } else {
             onFailure(
@@ -294,12 +296,12 @@ public final class ColdStorageMover {
     }
 
     /** Waits until at least one grace period has ended, if any is running. */
-    public void awaitOne() throws IOException {
+    public void awaitNextGracePeriodEnd() throws IOException {
         int before = inGracePeriod.size();
-        settle();
+        completeDueMoves();
         while (before > 0 && inGracePeriod.size() == before) {
             pause(POLL_INTERVAL);
-            settle();
+            completeDueMoves();
         }
     }
 }

@@ -67,8 +67,8 @@ final class CommonHistoryFinder {
         for (int id = 0; id < count; id++) {
             distinctStarts[id] =
                     Math.min(
-                            ours.endOf(id),
-                            lagging.contains(id) ? Long.MAX_VALUE : theirs.endOf(id));
+                            ours.endSequenceOf(id),
+                            lagging.contains(id) ? Long.MAX_VALUE : theirs.endSequenceOf(id));
         }
         Set<Jump> ourJumps = new HashSet<>();
         Set<Jump> theirJumps = new HashSet<>();
@@ -76,7 +76,7 @@ final class CommonHistoryFinder {
             for (SegmentCopy copy : restored.segments()) {
                 walk(
                         device,
-                        restored.idOf(copy).dataFile(),
+                        restored.segmentIdOf(copy).dataFile(),
                         restored,
                         copy,
                         ourJumps,
@@ -128,11 +128,11 @@ final class CommonHistoryFinder {
         }
         try (FrameWalk frames =
                 FrameWalk.upTo(
-                        new ValidFrameFinder(backup.idOf(copy), device.openForReading(path)),
+                        new ValidFrameFinder(backup.segmentIdOf(copy), device.openForReading(path)),
                         copy.lengthBytes())) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
-                if (frame.isJump()) {
+                if (frame.isSequenceJump()) {
                     jumps.add(
                             new Jump(
                                     frame.partitionId(),
@@ -188,7 +188,7 @@ final class CommonHistoryFinder {
     /** Returns the part of an erasure that covers shared events, or null if there is none. */
     @Nullable Tombstone sharedPartOf(Tombstone erasure) {
         long end = sharedEnds[erasure.partitionId()];
-        return erasure.firstSequence() < end ? erasure.before(end) : null;
+        return erasure.firstSequence() < end ? erasure.withEndSequence(end) : null;
     }
 
     /** Returns true if the erasure covers events that the base lacks, and that may be shared. */

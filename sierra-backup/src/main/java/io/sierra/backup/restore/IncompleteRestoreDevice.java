@@ -32,13 +32,13 @@ public final class IncompleteRestoreDevice extends PathRemappingDevice {
     }
 
     @Override
-    public Device outside(String directory) throws IOException {
-        return device.outside(directory);
+    public Device openExternalDirectory(String directory) throws IOException {
+        return device.openExternalDirectory(directory);
     }
 
     @Override
-    public String identityOf(String directory) throws IOException {
-        return device.identityOf(directory);
+    public String directoryIdentityOf(String directory) throws IOException {
+        return device.directoryIdentityOf(directory);
     }
 
     @Override

@@ -75,7 +75,7 @@ final class LaterUserChanges {
             return RevokedUsers.NONE;
         }
         if (store.engine().failureOf(store.partitioning().partitionOf(KEY)) != null) {
-            listener.warning(
+            listener.onWarning(
                     "WARNING: the partition of the user accounts is offline, so the users who were changed after the recovery point stay enabled: after the repair, review the users %s"
                             .formatted(changed));
             return RevokedUsers.NONE;

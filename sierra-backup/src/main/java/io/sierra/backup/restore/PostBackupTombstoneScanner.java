@@ -152,14 +152,14 @@ public final class PostBackupTombstoneScanner {
         this.onProblem = onProblem;
         this.deletions = deletions;
         this.source = source;
-        this.restored = BackupTarget.ofRestore(device);
+        this.restored = BackupTarget.forRestoreDirectory(device);
         this.points = new RecoveryPoints(source);
         this.manifest = manifest;
         this.listener = listener;
         this.spool = spool;
         manifest.partitions()
                 .forEach(end -> lastSequences.put(end.partitionId(), end.lastSequence()));
-        contents = source.contents();
+        contents = source.readContents();
 
         ids = contents.readable().stream().map(BackupManifest::id).toList();
     }
@@ -174,10 +174,10 @@ public final class PostBackupTombstoneScanner {
         long end =
                 basesOfLaterChains().stream()
                         .findFirst()
-                        .map(base -> BackupId.deltaOf(base.id()))
+                        .map(base -> BackupId.deltaNumberOf(base.id()))
                         .orElse(Long.MAX_VALUE);
         ScanResult chain = new ScanResult();
-        points.scanChain(manifest.id(), end, sinkInto(chain), this::reportUnreadable);
+        points.replayIntactDeltas(manifest.id(), end, sinkInto(chain), this::reportUnreadable);
         spool.accept(chain.records);
     }
 
@@ -201,7 +201,7 @@ public final class PostBackupTombstoneScanner {
             if (later.id().compareTo(manifest.id()) > 0
                     && BackupId.isBase(later.id())
                     && !(bases.isEmpty()
-                            && points.isFolded(later.id())
+                            && points.isMergedFromDeltas(later.id())
                             && points.haveSameHistory(manifest, later))) {
                 bases.add(later);
             }
@@ -213,7 +213,9 @@ public final class PostBackupTombstoneScanner {
     public void scanAll() throws IOException {
         for (String id : source.ids()) {
             // The deltas, or the next base, have the tombstones of a folded base.
-            if (id.compareTo(manifest.id()) > 0 && !ids.contains(id) && !points.isFolded(id)) {
+            if (id.compareTo(manifest.id()) > 0
+                    && !ids.contains(id)
+                    && !points.isMergedFromDeltas(id)) {
                 reportUnreadable("the manifest of backup " + id + " is unreadable");
             }
         }
@@ -221,7 +223,7 @@ public final class PostBackupTombstoneScanner {
         scanDeltas(manifest, unfolded);
         for (UndoneErasureTracker.UndoneTombstone undone :
                 new UndoneErasureTracker(source, this::reportUnreadable)
-                        .pendingIn(manifest, restored)) {
+                        .pendingErasuresAt(manifest, restored)) {
             spool.add(
                     unfolded.records, SpooledTombstone.FOREIGN, undone.covered(), undone.payload());
         }
@@ -234,7 +236,7 @@ public final class PostBackupTombstoneScanner {
             }
         }
         if (deletions != PostBackupDeletionPolicy.NONE && !previous.id().equals(manifest.id())) {
-            points.unknownLagIn(previous)
+            points.describeUnknownLag(previous)
                     .map(reason ->
                             new RestoreProblem.UnknownEarlyEnds(
                                     reason, /* isInLaterBackup= */ true))
@@ -247,7 +249,8 @@ public final class PostBackupTombstoneScanner {
     }
 
     private void collectFrom(BackupManifest later, BackupManifest previous) throws IOException {
-        boolean isFolded = points.isFolded(later.id()) && points.haveSameHistory(previous, later);
+        boolean isFolded =
+                points.isMergedFromDeltas(later.id()) && points.haveSameHistory(previous, later);
         ScanResult theirs = scanUnshared(later, manifest);
         if (!isFolded) {
             chainStart = later;
@@ -255,13 +258,16 @@ public final class PostBackupTombstoneScanner {
             isTakeoverCorrupt = !problems.isEmpty() && !points.haveSameHistory(manifest, later);
             isTakeoverTrimmed =
                     !isTakeoverCorrupt
-                            && points.isTakeoverBetween(manifest, later)
+                            && points.areFromDifferentStores(manifest, later)
                             && !reachesAllLastEvents(theirs, /* trustsSharedFiles= */ true);
         }
         if (isFolded && !problems.isEmpty()) {
             problems.clear();
-            points.scanChain(
-                    previous.id(), BackupId.deltaOf(later.id()), sinkInto(theirs), problems::add);
+            points.replayIntactDeltas(
+                    previous.id(),
+                    BackupId.deltaNumberOf(later.id()),
+                    sinkInto(theirs),
+                    problems::add);
         }
         problems.forEach(this::reportUnreadable);
         scanDeltas(later, theirs);
@@ -274,7 +280,7 @@ public final class PostBackupTombstoneScanner {
                         && continuesRestoredBackup(later))) {
             spool.accept(theirs.records);
         } else if (theirs.records.hasTombstones()) {
-            listener.ofAnotherHistory(later.id());
+            listener.onDivergedBackup(later.id());
             if (BackupId.isBase(later.id())) {
                 TombstoneSpool.Selection erasures = new TombstoneSpool.Selection();
                 spool.readOnce(
@@ -314,7 +320,11 @@ public final class PostBackupTombstoneScanner {
         if (shared == null) {
             shared =
                     new CommonHistoryFinder(
-                            restored.device(), manifest, source, base, points.laggingIn(base));
+                            restored.device(),
+                            manifest,
+                            source,
+                            base,
+                            points.laggingPartitionsIn(base));
         }
         int id = erasure.partitionId();
         long end = lastSequences.getOrDefault(id, -1L) + 1;
@@ -329,13 +339,13 @@ public final class PostBackupTombstoneScanner {
         boolean coversAll =
                 mayCoverLost
                         && (!hasDiverged || erasedAt.isAfter(Instant.parse(manifest.finishedAt())));
-        Tombstone part = coversAll ? erasure.before(end) : shared.sharedPartOf(erasure);
+        Tombstone part = coversAll ? erasure.withEndSequence(end) : shared.sharedPartOf(erasure);
         if (part != null) {
             spool.add(
                     erasures,
                     SpooledTombstone.FOREIGN,
                     part,
-                    TombstonePayload.writeErasure(
+                    TombstonePayload.encodeErasure(
                             part,
                             tombstone.key(),
                             /* user= */ null,
@@ -344,7 +354,7 @@ public final class PostBackupTombstoneScanner {
         }
         if (!coversAll
                 && (mayCoverLost || shared.isUndecided(erasure) || !tombstone.isStartKnown())) {
-            listener.skipped(
+            listener.onDeletionSkipped(
                     erasure.streamId()
                             + ": erased after a takeover; WARNING: the erasure may cover more of"
                             + " the restored events; check the stream, and repeat EERASE");
@@ -353,13 +363,14 @@ public final class PostBackupTombstoneScanner {
 
     /** Scans the deltas that no later base includes. */
     private void scanDeltas(BackupManifest base, ScanResult scanned) throws IOException {
-        points.scanUnfolded(base.id(), ids, sinkInto(scanned), this::reportUnreadable);
+        points.replayUnmergedDeltas(base.id(), ids, sinkInto(scanned), this::reportUnreadable);
     }
 
     private BackupEventSink sinkInto(ScanResult scanned) {
         return new BackupEventSink() {
             @Override
-            public void add(int partitionId, List<EventBackup.Event> transaction, long[] nanos)
+            public void addTransaction(
+                    int partitionId, List<EventBackup.Event> transaction, long[] nanos)
                     throws IOException {
                 for (EventBackup.Event event : transaction) {
                     scanEvent(partitionId, event, scanned);
@@ -369,7 +380,7 @@ public final class PostBackupTombstoneScanner {
             @Override
             public void recordTombstone(int partitionId, EventBackup.Event tombstone)
                     throws IOException {
-                if (!Tombstone.isOrderToExpire(tombstone.event())) {
+                if (!Tombstone.isExpiry(tombstone.event())) {
                     scanEvent(partitionId, tombstone, scanned);
                 }
             }
@@ -380,9 +391,9 @@ public final class PostBackupTombstoneScanner {
     private void addSnapshot(
             ScanResult scanned, int partitionId, StreamId stream, PartitionKey key, byte[] metadata)
             throws IOException {
-        StreamId base = SnapshotStreamNaming.baseOf(stream);
+        StreamId base = SnapshotStreamNaming.baseStreamOf(stream);
         if (base != null && deletions == PostBackupDeletionPolicy.ALL) {
-            SnapshotStreamNaming.Header header = SnapshotStreamNaming.headerOf(metadata);
+            SnapshotStreamNaming.Header header = SnapshotStreamNaming.parseHeader(metadata);
             String kind = header == null ? SafeStreamTrimLimit.UNKNOWN_KIND : header.kind();
             spool.add(
                     scanned.records,
@@ -395,7 +406,7 @@ public final class PostBackupTombstoneScanner {
             throws IOException {
         boolean trimsOnlyLaterEvents =
                 erasure.expiry() != null
-                        && !erasure.endsLife()
+                        && !erasure.deletesStream()
                         && erasure.firstSequence()
                                 > lastSequences.getOrDefault(erasure.partitionId(), -1L);
         if (TombstoneReplayer.mayApply(erasure, payload)
@@ -452,7 +463,9 @@ public final class PostBackupTombstoneScanner {
         boolean isReplica = later.store().features().contains(FormatFeatures.REPLICAS);
         // After a takeover, a lagging partition may hide the only difference.
         Set<Integer> lagging =
-                points.haveSameHistory(manifest, later) ? points.laggingIn(later) : Set.of();
+                points.haveSameHistory(manifest, later)
+                        ? points.laggingPartitionsIn(later)
+                        : Set.of();
         boolean isShorter =
                 lastSequences.entrySet().stream()
                         .filter(last -> !lagging.contains(last.getKey()))
@@ -469,7 +482,7 @@ public final class PostBackupTombstoneScanner {
             }
         }
         // A stopped node may know of fewer commits than an earlier backup has.
-        return !isShorter || !later.damages().isEmpty() || source.isPartial(later.id());
+        return !isShorter || !later.corruptions().isEmpty() || source.isPartial(later.id());
     }
 
     /** Returns the restored backup's fingerprint at another event's position, or null if none. */
@@ -480,7 +493,8 @@ public final class PostBackupTombstoneScanner {
         for (SegmentCopy copy : manifest.segments()) {
             if (copy.bucketId() == bucketId && copy.segmentNumber() == their.segmentNumber) {
                 try (FrameWalk frames =
-                        restored.walkRemains(manifest.inStore(copy), manifest.idOf(copy))) {
+                        restored.walkFramesAllowingTruncation(
+                                manifest.withDataDirectoryPath(copy), manifest.segmentIdOf(copy))) {
                     FrameReader frame = frames.frame();
                     EventFingerprint last =
                             null; // on a replica, a later frame replaces an earlier one
@@ -547,14 +561,15 @@ public final class PostBackupTombstoneScanner {
 
     private ScanResult read(SegmentCopy copy, Partitioning layout) throws IOException {
         ScanResult scanned = new ScanResult();
-        if (holderOf(copy).lengthOf(copy.file()) < 0) {
+        if (holderOf(copy).logLengthOf(copy.file()) < 0) {
             problems.add(source.describe(copy) + " is missing");
             return scanned;
         }
-        try (FrameWalk frames = holderOf(copy).walkRemains(copy, manifest.idOf(copy))) {
+        try (FrameWalk frames =
+                holderOf(copy).walkFramesAllowingTruncation(copy, manifest.segmentIdOf(copy))) {
             while (frames.next()) {
-                CorruptRange damage = frames.damage();
-                if (damage == null && frames.frame().kind().isLogEntry()) {
+                CorruptRange corruption = frames.corruptRange();
+                if (corruption == null && frames.frame().kind().isLogEntry()) {
                     FrameReader entry = frames.frame();
                     if (layout.bucketOf(entry.partitionId()) != copy.bucketId()) {
                         continue; // see MisplacedPartitionFinder
@@ -562,13 +577,13 @@ public final class PostBackupTombstoneScanner {
                     scanned.onEntry(entry.partitionId(), entry.firstSequence());
                     if (entry.kind().hasEvents()) {
                         scanFrame(entry, scanned);
-                    } else if (entry.isJump()) {
+                    } else if (entry.isSequenceJump()) {
                         scanned.addJump(
                                 entry.partitionId(),
                                 new SequenceJump(entry.firstSequence(), entry.endSequence()));
                     }
-                } else if (damage != null && !manifest.segments().contains(copy)) {
-                    problems.add(damage.problem());
+                } else if (corruption != null && !manifest.segments().contains(copy)) {
+                    problems.add(corruption.problem());
                 }
             }
         }
@@ -579,7 +594,7 @@ public final class PostBackupTombstoneScanner {
         int partitionId = frame.partitionId();
         long last = lastSequences.getOrDefault(partitionId, -1L);
         boolean isRestored = frame.firstSequence() <= last;
-        Tombstone tombstone = Tombstone.in(frame);
+        Tombstone tombstone = Tombstone.readFrom(frame);
         // Skip restored expiries: reapplying the deletion of an earlier stream generation would
         // delete the current one.
         if (tombstone != null && !(isRestored && tombstone.expiry() != null)) {

@@ -68,7 +68,7 @@ public final class PreArchiveTombstoneApplier implements ColdStorageMover.Eraser
             super(store, path -> path.startsWith(TombstoneSpool.PATH) ? path + "-early" : path);
             this.target = target;
             for (SegmentCopy copy : backup.segments()) {
-                files.put(backup.idOf(copy).dataFile(), copy.file());
+                files.put(backup.segmentIdOf(copy).dataFile(), copy.file());
             }
         }
 
@@ -140,7 +140,7 @@ public final class PreArchiveTombstoneApplier implements ColdStorageMover.Eraser
                 _ -> {});
     }
 
-    public boolean hasErased() {
+    public boolean hasErasedEvents() {
         return !erased.isEmpty();
     }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class PromotionForecast {
     /** Like the preparation records, this file is deleted by every restore. */
     private static final String VERIFIED_DELTAS =
-            BackupDirectoryLayout.preparedDirectory(0) + "/deltas.json";
+            BackupDirectoryLayout.standbyRecordsDirectory(0) + "/deltas.json";
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -45,12 +45,12 @@ final class PromotionForecast {
 
     /** Call before the downloads, during which another base can replace this one. */
     void checkTarget() throws IOException {
-        Set<Integer> lagging = new TreeSet<>(points.laggingInNewest());
+        Set<Integer> lagging = new TreeSet<>(points.newestLaggingPartitions());
         if (BackupId.isBase(base.id())) {
             checkDeltas();
         } else {
-            lagging.addAll(points.laggingIn(base));
-            points.unknownLagIn(base).ifPresent(problems::add);
+            lagging.addAll(points.laggingPartitionsIn(base));
+            points.describeUnknownLag(base).ifPresent(problems::add);
         }
         if (!lagging.isEmpty()) {
             problems.add(
@@ -61,7 +61,7 @@ final class PromotionForecast {
 
     private void checkDeltas() throws IOException {
         try {
-            verified = points.verifyAfter(base, readVerifiedDeltas());
+            verified = points.verifyDeltasAfter(base, readVerifiedDeltas());
         } catch (CorruptBackupTargetException e) {
             problems.add(
                     e.getMessage()
@@ -94,7 +94,7 @@ final class PromotionForecast {
         long segmentBytes = base.store().segmentSizeBytes();
         // With cold storage, the server frees the space for its appends itself.
         long appendBytes = coldBytes < segmentBytes ? segmentBytes : 0;
-        long neededBytes = BulkWritePolicy.of(device, appendBytes).floorBytes();
+        long neededBytes = BulkWritePolicy.of(device, appendBytes).minFreeBytes();
         if (BackupId.isBase(base.id())) {
             long newBytes = 2 * deltaBytes; // with their frames and indexes
             // All but the open segments can move to cold storage during the promotion.
@@ -117,7 +117,7 @@ final class PromotionForecast {
                         .sum();
         long largestBytes =
                 base.segments().stream().mapToLong(SegmentCopy::lengthBytes).max().orElse(0);
-        return points.mayDeleteAfter(base) ? Math.max(openBytes, largestBytes) : openBytes;
+        return points.mayHaveTombstonesAfter(base) ? Math.max(openBytes, largestBytes) : openBytes;
     }
 
     void requireSuccess() throws IOException {

@@ -74,15 +74,15 @@ public final class Restore {
         List<String> unreported = new ArrayList<>();
         RestoreProblem alternative = null;
         Plan salvageable = null;
-        for (Plan plan : points.plans(request.startId, request.until)) {
+        for (Plan plan : points.restorePlans(request.startId, request.until)) {
             BackupManifest backup = null;
             try {
                 backup = read(plan.backupId());
-                if (plan.mayReachRequest()) {
+                if (plan.mayReachRequestedTime()) {
                     if (plan.isFallback()) {
-                        unreported.forEach(listener::warning);
+                        unreported.forEach(listener::onWarning);
                         unreported.clear();
-                        listener.warning("trying base %s and its deltas".formatted(backup.id()));
+                        listener.onWarning("trying base %s and its deltas".formatted(backup.id()));
                     }
                     return execute(plan, backup, /* salvages= */ false);
                 }
@@ -108,7 +108,7 @@ public final class Restore {
             }
         }
         if (salvageable != null && request.salvages) {
-            unreported.forEach(listener::warning);
+            unreported.forEach(listener::onWarning);
             try {
                 return execute(salvageable, read(salvageable.backupId()), /* salvages= */ true);
             } catch (BrokenDeltaChainException e) {
@@ -140,7 +140,7 @@ public final class Restore {
         for (SegmentCopy copy : backup.segments()) {
             if (corrupt.containsKey(copy)
                     || copy.file().isEmpty()
-                    || source.problemOf(copy).isPresent()) {
+                    || source.verifyCopy(copy).isPresent()) {
                 return false;
             }
         }
@@ -162,7 +162,7 @@ public final class Restore {
                                 corrupt,
                                 salvages);
         List<RestoreProblem> problems = new ArrayList<>(result.problems());
-        if (request.salvages && !result.manifest().damages().isEmpty()) {
+        if (request.salvages && !result.manifest().corruptions().isEmpty()) {
             problems.add(new RestoreProblem.UnacceptedLoss());
         }
         return new Outcome(backup.id(), result, problems);

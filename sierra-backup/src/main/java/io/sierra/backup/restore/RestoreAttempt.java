@@ -103,29 +103,29 @@ final class RestoreAttempt {
                 PreArchiveTombstoneApplier early =
                         new PreArchiveTombstoneApplier(
                                 source, manifest, device, deletions, hasDeltas, shardRecords())) {
-            StandbySegmentSet prepared = base.prepared();
+            StandbySegmentSet prepared = base.standbySegments();
             result =
                     base.run(
                             corrupt,
                             salvages,
                             segment -> {
-                                prepared.verifyAndForget(segment);
+                                prepared.verifyAndDeleteRecord(segment);
                                 return early.applyTo(segment);
                             },
                             (segments, cold) -> {
-                                var _ = segments.copy();
+                                var _ = segments.copySegments();
                                 if (salvages) {
                                     recordCorruption(corrupt);
                                 }
                                 if (hasDeltas || salvages) {
                                     applyDeltas(segments, untilMillis, requiredId);
                                 } else {
-                                    removeMisplacedPartitions(segments.rewritingDevice());
-                                    removeUncommittedEntries(segments.rewritingDevice());
+                                    removeMisplacedPartitions(segments.interceptingDevice());
+                                    removeUncommittedEntries(segments.interceptingDevice());
                                 }
                                 return build(segments, prepared, early, cold, origin);
                             });
-            prepared.forgetAll();
+            prepared.deleteAllRecords();
         }
         new RestoreDirectory(device).finish();
         return result;
@@ -155,22 +155,23 @@ final class RestoreAttempt {
         Map<SegmentCopy, SegmentCopy> originals = new HashMap<>();
         BackupManifest base =
                 manifest.mapSegments(copy -> {
-                    SegmentCopy local = manifest.inStore(copy);
+                    SegmentCopy local = manifest.withDataDirectoryPath(copy);
                     originals.put(local, copy);
                     return local;
                 });
         // Unchanged segments keep their names, by which the search for later tombstones skips them.
         manifest =
-                points.extend(
-                                BackupTarget.ofRestore(
-                                        segments.rewritingDevice(), segments.preview()),
+                points.applyDeltas(
+                                BackupTarget.forRestoreDirectory(
+                                        segments.interceptingDevice(), segments.contentHints()),
                                 base,
                                 untilMillis,
                                 requiredId,
                                 listener)
                         .mapSegments(copy -> originals.getOrDefault(copy, copy));
-        if (base.lags() && manifest.id().equals(base.id())) {
-            manifest = manifest.asLagging(); // even if the list of the partitions is lost
+        if (base.hasLaggingPartitions() && manifest.id().equals(base.id())) {
+            manifest =
+                    manifest.withLaggingPartitions(); // even if the list of the partitions is lost
         }
         store = manifest.store();
     }
@@ -184,21 +185,26 @@ final class RestoreAttempt {
         for (SegmentCopy copy : manifest.segments()) {
             segments.set(copy.bucketId(), copy.segmentNumber() + 1);
         }
-        ClockJumpDetector.noteLook(device, Instant.parse(manifest.finishedAt()), segments);
+        ClockJumpDetector.recordCheckTime(device, Instant.parse(manifest.finishedAt()), segments);
     }
 
     private void removeMisplacedPartitions(Device segments) throws IOException {
         long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
-        BackupManifest local = manifest.mapSegments(manifest::inStore);
+        BackupManifest local = manifest.mapSegments(manifest::withDataDirectoryPath);
         for (int bucketId = 0; bucketId < store.bucketCount(); bucketId++) {
             Set<Integer> misplaced =
-                    MisplacedPartitionFinder.in(BackupTarget.ofRestore(device), local, bucketId);
+                    MisplacedPartitionFinder.find(
+                            BackupTarget.forRestoreDirectory(device), local, bucketId);
             if (!misplaced.isEmpty()) {
                 for (SegmentCopy copy : manifest.segmentsOf(bucketId)) {
-                    SegmentId id = manifest.idOf(copy);
+                    SegmentId id = manifest.segmentIdOf(copy);
                     SegmentEraser eraser = new SegmentEraser(id, _ -> false, _ -> false);
                     RestoreDirectory.rewrite(
-                            segments, id, copy.lengthBytes(), eraser.removing(misplaced), nowNanos);
+                            segments,
+                            id,
+                            copy.lengthBytes(),
+                            eraser.withPartitionsRemoved(misplaced),
+                            nowNanos);
                 }
             }
         }
@@ -224,8 +230,8 @@ final class RestoreAttempt {
             RestoreOriginRecorder origin)
             throws IOException {
         long events =
-                new BackupEventCounter(BackupTarget.ofRestore(device))
-                        .count(manifest.mapSegments(manifest::inStore));
+                new BackupEventCounter(BackupTarget.forRestoreDirectory(device))
+                        .count(manifest.mapSegments(manifest::withDataDirectoryPath));
         Map<Integer, String> offlineReasons;
         RevokedUsers users;
         try (TombstoneSpool spool = new TombstoneSpool(device, shardRecords())) {
@@ -237,26 +243,26 @@ final class RestoreAttempt {
             if (!settings.keepsSequences()) {
                 appendJumps(); // first, or a tombstone would reuse a sequence
             }
-            if (hasErased || early.hasErased()) {
+            if (hasErased || early.hasErasedEvents()) {
                 store =
-                        store.withAlso(
+                        store.withAddedFeature(
                                 FormatFeatures.ERASURES); // the backup may predate all erasures
             }
-            if (settings.compresses() || prepared.hasCompressed()) {
-                store = store.withAlso(FormatFeatures.COMPRESSED);
+            if (settings.isCompressionEnabled() || prepared.hasCompressedSegments()) {
+                store = store.withAddedFeature(FormatFeatures.COMPRESSED);
             }
             if (store.features().contains(FormatFeatures.EXPIRED)) {
                 recordTimeOfBackup();
             }
             users = appendLaterChanges(spool, userChanges, prepared, cold);
-            segments.completeMoves(); // of the store that has received the tombstones
+            segments.completeArchiving(); // of the store that has received the tombstones
         }
-        manifest.damages()
+        manifest.corruptions()
                 .forEach(reason -> problems.add(new RestoreProblem.CorruptSegment(reason)));
         offlineReasons.forEach(
                 (id, reason) -> problems.add(new RestoreProblem.OfflinePartition(id, reason)));
         recordEarlyEnds();
-        new BucketsCreatedMarker(device).record();
+        new BucketsCreatedMarker(device).create();
         HistoryIdFile.HISTORY.create(device);
         boolean holdsDeadlines =
                 segments.hasDeadlineRecords() && (settings.isDrill() || !origin.isNewest(manifest));
@@ -266,14 +272,15 @@ final class RestoreAttempt {
                 /* isComplete= */ problems.isEmpty() && deletions != PostBackupDeletionPolicy.NONE,
                 holdsDeadlines);
         if (settings.isDrill()) {
-            RestoreDrillArchiveGuard.mark(device, Instant.parse(manifest.finishedAt()));
+            RestoreDrillArchiveGuard.markAsDrill(device, Instant.parse(manifest.finishedAt()));
         }
         if (deletions == PostBackupDeletionPolicy.NONE) {
             SkippedErasuresMarkerFile.create(device);
         }
         Optional<String> coldDirectory = segments.coldDirectory();
         if (coldDirectory.isPresent()) {
-            ArchiveOwnershipTransferMarker.create(device, device.outside(coldDirectory.get()));
+            ArchiveOwnershipTransferMarker.create(
+                    device, device.openExternalDirectory(coldDirectory.get()));
         }
         return new RestoreResult(
                 manifest,
@@ -302,7 +309,7 @@ final class RestoreAttempt {
         PostBackupTombstoneScanner later =
                 new PostBackupTombstoneScanner(
                         source,
-                        pipeline.rewritingDevice(),
+                        pipeline.interceptingDevice(),
                         manifest,
                         listener,
                         deletions,
@@ -318,8 +325,8 @@ final class RestoreAttempt {
     private boolean applyLaterErasures(TombstoneSpool spool, SegmentRestorePipeline pipeline)
             throws IOException {
         return deletions != PostBackupDeletionPolicy.NONE
-                && new SpooledErasureApplier(spool, manifest, pipeline.preview(), listener)
-                        .applyTo(manifest.segments(), pipeline.rewritingDevice());
+                && new SpooledErasureApplier(spool, manifest, pipeline.contentHints(), listener)
+                        .applyTo(manifest.segments(), pipeline.interceptingDevice());
     }
 
     /** Appends the tombstones and disables the changed users. Opens the store only if necessary. */
@@ -336,7 +343,7 @@ final class RestoreAttempt {
         if (!hasTombstones && userChanges.isEmpty()) {
             return RevokedUsers.NONE;
         }
-        prepared.forgetAll();
+        prepared.deleteAllRecords();
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(store.partitionCount(), store.bucketCount())
@@ -358,33 +365,34 @@ final class RestoreAttempt {
     private void recordEarlyEnds() throws IOException {
         BackupPositions heads = new BackupPositions(manifest);
         Map<Integer, Long> ends = new TreeMap<>();
-        Optional<String> unknownLag = points.unknownLagIn(manifest);
+        Optional<String> unknownLag = points.describeUnknownLag(manifest);
         if (unknownLag.isPresent()) {
             problems.add(
                     new RestoreProblem.UnknownEarlyEnds(
                             unknownLag.get(), /* isInLaterBackup= */ false));
             manifest.partitions()
-                    .forEach(each -> ends.put(each.partitionId(), heads.endOf(each.partitionId())));
+                    .forEach(each ->
+                            ends.put(each.partitionId(), heads.endSequenceOf(each.partitionId())));
         }
-        for (int id : points.laggingIn(manifest)) {
+        for (int id : points.laggingPartitionsIn(manifest)) {
             IncompletePartitionMarker.create(device, id);
-            problems.add(new RestoreProblem.EarlyEnd(id, heads.endOf(id)));
-            ends.put(id, heads.endOf(id));
+            problems.add(new RestoreProblem.EarlyEnd(id, heads.endSequenceOf(id)));
+            ends.put(id, heads.endSequenceOf(id));
         }
         // A checkpoint in one partition may be ahead of the events in another.
         if (hasRemovedEntries || source.isPartial(manifest.id()) || !manifest.isOfOneInstant()) {
             for (int id = 0; id < store.partitionCount(); id++) {
-                ends.put(id, heads.endOf(id));
+                ends.put(id, heads.endSequenceOf(id));
             }
         }
         if (!ends.isEmpty()) {
             var _ = PendingRewind.create(device, ends);
-            points.optionForMoreThan(manifest)
+            points.suggestMoreCompleteRestore(manifest)
                     .map(RestoreProblem.LongerEarlierPoint::new)
                     .ifPresent(problems::add);
         }
         if (deletions != PostBackupDeletionPolicy.NONE) {
-            points.laggingInNewest()
+            points.newestLaggingPartitions()
                     .forEach(id -> problems.add(new RestoreProblem.LaggingErasures(id)));
         }
     }

@@ -55,7 +55,7 @@ record RestoreCleanup(Device device, Set<String> kept, Set<String> untouched) {
     private void deleteColdFiles(int bucketId) throws IOException {
         Set<Integer> unlinked = ColdFiles.segmentsWithUnlinkedCopies(device, bucketId);
         for (String name : device.list(SegmentId.segmentsDirectory(bucketId))) {
-            int number = SegmentId.numberOf(name);
+            int number = SegmentId.parseDirectoryName(name);
             if (number >= 0) {
                 SegmentId segment =
                         new SegmentId(bucketId, number, 0); // paths do not depend on the salt

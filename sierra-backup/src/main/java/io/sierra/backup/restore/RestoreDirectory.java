@@ -72,7 +72,7 @@ public record RestoreDirectory(Device device) {
         deleteAllExcept(backup, kept, prepared);
         int sealedCount = backup.segments().size() - open.size();
         boolean hasUnpreparedSealed = prepared.segments().size() < sealedCount;
-        if (hasUnpreparedSealed && (settings.compresses() || settings.mayArchive())) {
+        if (hasUnpreparedSealed && (settings.isCompressionEnabled() || settings.mayArchive())) {
             freeWorkingSpace(backup, kept, prepared);
         }
         return kept;
@@ -95,7 +95,7 @@ public record RestoreDirectory(Device device) {
             throws IOException {
         Set<SegmentCopy> intact = new HashSet<>();
         for (SegmentCopy copy : backup.segments()) {
-            SegmentId segment = backup.idOf(copy);
+            SegmentId segment = backup.segmentIdOf(copy);
             if (prepared.contains(segment)) {
                 intact.add(copy);
             } else if (device.exists(segment.dataFile()) && !prepared.isCorrupt(segment)) {
@@ -125,9 +125,9 @@ public record RestoreDirectory(Device device) {
         for (int id = 0; id < backup.store().bucketCount(); id++) {
             // These directories identify the owner of the files in cold storage.
             keptPaths.add(SegmentId.bucketDirectory(id));
-            untouchedPaths.add(BackupDirectoryLayout.preparedDirectory(id));
+            untouchedPaths.add(BackupDirectoryLayout.standbyRecordsDirectory(id));
         }
-        kept.forEach(copy -> keptPaths.add(backup.idOf(copy).dataFile()));
+        kept.forEach(copy -> keptPaths.add(backup.segmentIdOf(copy).dataFile()));
         prepared.segments().forEach(segment -> untouchedPaths.add(segment.directory()));
         new RestoreCleanup(device, keptPaths, untouchedPaths).run();
     }
@@ -141,17 +141,17 @@ public record RestoreDirectory(Device device) {
         BulkWritePolicy rule = BulkWritePolicy.of(device, backup.store().segmentSizeBytes());
         for (SegmentCopy copy :
                 kept.stream()
-                        .filter(each -> !prepared.contains(backup.idOf(each)))
+                        .filter(each -> !prepared.contains(backup.segmentIdOf(each)))
                         .sorted(
                                 Comparator.comparing(
-                                        backup::idOf,
+                                        backup::segmentIdOf,
                                         SegmentRestorePipeline.OLDEST_FIRST.reversed()))
                         .toList()) {
             if (rule.decide(device.usableBytes(), 0, /* canFreeSpace= */ true)
                     == BulkWritePolicy.Decision.WRITE) {
                 return;
             }
-            String path = backup.idOf(copy).dataFile();
+            String path = backup.segmentIdOf(copy).dataFile();
             if (device.linkTarget(path).isEmpty()) {
                 device.delete(path);
                 kept.remove(copy);
@@ -167,9 +167,9 @@ public record RestoreDirectory(Device device) {
         }
         try (DeviceFile file = device.openForReading(path)) {
             return Sha256.of(file).equals(copy.sha256())
-                    || (settings.compresses()
-                            && file.compression() != null
-                            && BackupTarget.logBytes(file) == copy.lengthBytes()
+                    || (settings.isCompressionEnabled()
+                            && file.compressedSegment() != null
+                            && BackupTarget.logLengthBytes(file) == copy.lengthBytes()
                             && Sha256.of(file, copy.lengthBytes()).equals(copy.sha256()));
         } catch (IOException _) {
             return false; // the target has another copy
@@ -210,7 +210,8 @@ public record RestoreDirectory(Device device) {
             throws IOException {
         String path = id.dataFile() + AtomicFile.TEMPORARY_SUFFIX;
         DeviceFile file = device.openForReading(id.dataFile());
-        boolean packs = file.compression() != null; // the disk may lack space for uncompressed data
+        boolean packs =
+                file.compressedSegment() != null; // the disk may lack space for uncompressed data
         eraser.rewrite(file, dataEnd, nowNanos, packs, device, path);
         device.rename(path, id.dataFile());
         device.syncDirectory(id.directory());

@@ -49,7 +49,7 @@ final class RestoreOriginRecorder {
 
     /** Returns null if another store has taken over since the base. */
     private RestoreOrigin.@Nullable Chain chain() throws IOException {
-        Optional<DeltaHeader> first = points.entryOf(baseId);
+        Optional<DeltaHeader> first = points.lastDeltaOfBase(baseId);
         return newestDelta
                 .filter(last -> first.isPresent() && first.get().history().equals(last.history()))
                 .map(last -> new RestoreOrigin.Chain(last.history(), baseId, last.number()))

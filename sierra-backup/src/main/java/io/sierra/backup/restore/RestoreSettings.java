@@ -35,12 +35,12 @@ public record RestoreSettings(
         this(codec, coldDirectory, timing, isDrill, /* keepsSequences= */ false);
     }
 
-    public RestoreSettings keepingSequences() {
+    public RestoreSettings withoutSequenceJumps() {
         return new RestoreSettings(
                 codec, coldDirectory, timing, isDrill, /* keepsSequences= */ true);
     }
 
-    public boolean compresses() {
+    public boolean isCompressionEnabled() {
         return codec != SegmentCodec.NONE;
     }
 

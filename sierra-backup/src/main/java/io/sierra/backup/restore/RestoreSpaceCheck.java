@@ -62,7 +62,9 @@ final class RestoreSpaceCheck {
     /** Throws if the data cannot fit, however well the data compresses. */
     void requireFit() throws IOException {
         long missingBytes =
-                dataBytes - (settings.compresses() ? plainBytes : uncertainBytes) - usableBytes;
+                dataBytes
+                        - (settings.isCompressionEnabled() ? plainBytes : uncertainBytes)
+                        - usableBytes;
         if (missingBytes > 0 && missingBytes > cold.usableBytes()) {
             throw new IOException(shortage());
         }
@@ -70,8 +72,8 @@ final class RestoreSpaceCheck {
 
     /** Adds the sizes and the remedies to a failure that a full disk has caused. */
     IOException explain(IOException failure) {
-        return BackupTarget.meansFull(failure.getMessage())
-                        && !InodeExhaustionDetector.isCauseOf(failure)
+        return BackupTarget.isDiskFullMessage(failure.getMessage())
+                        && !InodeExhaustionDetector.isInodeExhaustion(failure)
                 ? new IOException(failure.getMessage() + "\n" + shortage(), failure)
                 : failure;
     }
@@ -82,15 +84,15 @@ final class RestoreSpaceCheck {
                 "not enough disk space in %s: the backup has %,d bytes to restore, plus indexes, but only %,d are free"
                         .formatted(device.describe(""), dataBytes, usableBytes));
         lines.add(
-                settings.compresses() || settings.coldDirectory() != null
+                settings.isCompressionEnabled() || settings.coldDirectory() != null
                         ? "use a larger volume"
                         : "use a larger volume, or pass the settings of the server with --config");
-        if (!settings.compresses() && plainBytes > 0) {
+        if (!settings.isCompressionEnabled() && plainBytes > 0) {
             lines.add(
                     "set segment.codec = \"zstd\" (SIERRA_SEGMENT_CODEC=zstd) to compress the"
                             + " segments");
         }
-        cold.problemWith(dataBytes).ifPresent(lines::add);
+        cold.describeSpaceShortage(dataBytes).ifPresent(lines::add);
         return String.join("\n  ", lines);
     }
 }

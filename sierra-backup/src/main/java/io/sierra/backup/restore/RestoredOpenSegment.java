@@ -18,9 +18,9 @@ import java.io.IOException;
 record RestoredOpenSegment(Device device, SegmentId segment, SegmentCopy copy) {
     /** Pads the file, which would look truncated if it ended exactly after an entry. */
     void pad() throws IOException {
-        if (copy.damages().isEmpty()) {
+        if (copy.corruptions().isEmpty()) {
             try (DeviceFile file = device.open(segment.dataFile())) {
-                file.setSize(copy.lengthBytes() + FrameEncoder.lengthOfEmpty());
+                file.setSize(copy.lengthBytes() + FrameEncoder.lengthOfEmptyFrame());
                 file.sync();
             }
         }

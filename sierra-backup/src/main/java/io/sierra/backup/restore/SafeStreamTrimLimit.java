@@ -46,7 +46,7 @@ record SafeStreamTrimLimit(long beforeVersion, String reason) {
                             coveredVersion(stream, kinds, reader) + 1,
                             "the backup lacks a snapshot that covers the removed events");
         }
-        if (SnapshotStreamNaming.baseOf(stream.id()) != null) {
+        if (SnapshotStreamNaming.baseStreamOf(stream.id()) != null) {
             for (SnapshotCoverage best : bestByKind(stream, stream.id(), reader).values()) {
                 limit =
                         limit.atMost(
@@ -65,7 +65,7 @@ record SafeStreamTrimLimit(long beforeVersion, String reason) {
         Set<String> kinds = new HashSet<>();
         scan(
                 stream,
-                SnapshotStreamNaming.of(stream.id()),
+                SnapshotStreamNaming.snapshotStreamOf(stream.id()),
                 reader,
                 (_, header) -> kinds.add(header == null ? UNKNOWN_KIND : header.kind()));
         return kinds;
@@ -75,7 +75,7 @@ record SafeStreamTrimLimit(long beforeVersion, String reason) {
     private static long coveredVersion(
             RestoredStreamId stream, Set<String> kinds, EventReader reader) throws IOException {
         Map<String, SnapshotCoverage> best =
-                bestByKind(stream, SnapshotStreamNaming.of(stream.id()), reader);
+                bestByKind(stream, SnapshotStreamNaming.snapshotStreamOf(stream.id()), reader);
         return kinds.stream()
                 .filter(kind -> !kind.equals(UNKNOWN_KIND))
                 .map(best::get)
@@ -131,7 +131,7 @@ record SafeStreamTrimLimit(long beforeVersion, String reason) {
                         event -> {
                             visitor.visit(
                                     event.streamVersion(),
-                                    SnapshotStreamNaming.headerOf(metadataOf(event)));
+                                    SnapshotStreamNaming.parseHeader(metadataOf(event)));
                             return true;
                         });
     }

@@ -41,8 +41,9 @@ import java.util.stream.Collectors;
  * move to cold storage  space is short
  * </pre>
  *
- * <p>Deltas and erasures write their segments through {@link #rewritingDevice}, and these segments
- * then repeat the last two steps. No worker runs between the calls to this class. Not thread-safe.
+ * <p>Deltas and erasures write their segments through {@link #interceptingDevice}, and these
+ * segments then repeat the last two steps. No worker runs between the calls to this class. Not
+ * thread-safe.
  */
 public final class SegmentRestorePipeline implements AutoCloseable {
     public static final Comparator<SegmentId> OLDEST_FIRST =
@@ -110,31 +111,31 @@ public final class SegmentRestorePipeline implements AutoCloseable {
         this.rule = BulkWritePolicy.of(device, store.segmentSizeBytes());
     }
 
-    /** Call before {@link #copy}. */
+    /** Call before {@link #copySegments}. */
     void afterIndexing(IndexObserver newObserver) {
         observer = newObserver;
     }
 
     /** Restores the segments of the backup, and returns the number of downloads. */
-    public int copy() throws IOException {
+    public int copySegments() throws IOException {
         BackupManifest manifest = backup.manifest();
         for (int id = 0; id < store.bucketCount(); id++) {
             buckets.add(new UnopenedBucket(device, store, id, manifest.segmentsOf(id).size()));
-            cold.configure(buckets.getLast().archive());
+            cold.configure(buckets.getLast().archiver());
         }
 
         List<SegmentCopy> oldestFirst =
                 manifest.segments().stream()
-                        .sorted(Comparator.comparing(manifest::idOf, OLDEST_FIRST))
+                        .sorted(Comparator.comparing(manifest::segmentIdOf, OLDEST_FIRST))
                         .toList();
         for (SegmentCopy copy : oldestFirst) {
             while (workers.isSaturated()) {
                 awaitTask();
             }
-            Optional<StandbySegmentRecord> ready = prepared.recordOf(manifest.idOf(copy));
+            Optional<StandbySegmentRecord> ready = prepared.recordOf(manifest.segmentIdOf(copy));
             if (ready.isPresent()) {
-                present.add(manifest.idOf(copy));
-                offerToColdStorage(manifest.idOf(copy), ready.get().hasUsers());
+                present.add(manifest.segmentIdOf(copy));
+                offerToColdStorage(manifest.segmentIdOf(copy), ready.get().hasUsers());
                 indexedBytes += copy.lengthBytes();
             } else if (kept.contains(copy)) {
                 awaitSpace(0); // for the index
@@ -167,7 +168,7 @@ public final class SegmentRestorePipeline implements AutoCloseable {
     private List<String> download(SegmentCopy copy) throws IOException {
         SegmentCopier copier =
                 Objects.requireNonNullElseGet(
-                        idleCopiers.poll(), () -> SegmentCopier.parallel(this::report));
+                        idleCopiers.poll(), () -> SegmentCopier.forParallelUse(this::report));
         List<String> problems = backup.download(copy, device, copier);
         idleCopiers.add(copier);
         return problems;
@@ -176,11 +177,11 @@ public final class SegmentRestorePipeline implements AutoCloseable {
     /** Runs on a worker. A listener need not be thread-safe. */
     private void report(long lengthBytes) {
         workers.requireOpen();
-        workers.post(() -> listener.read(lengthBytes));
+        workers.post(() -> listener.onBytesRead(lengthBytes));
     }
 
     private void onCopied(SegmentCopy copy) {
-        SegmentId segment = backup.manifest().idOf(copy);
+        SegmentId segment = backup.manifest().segmentIdOf(copy);
         if (backup.isCorrupt(copy)) {
             corrupt.add(segment);
         }
@@ -222,9 +223,9 @@ public final class SegmentRestorePipeline implements AutoCloseable {
     /** Runs on a worker. Returns why the compression has failed, or an empty string. */
     private String indexAndCompress(SegmentId segment) throws IOException {
         UnopenedBucket bucket = bucketOf(segment);
-        bucket.index(segment.segmentNumber(), workers.indexHeapBytes());
+        bucket.buildIndex(segment.segmentNumber(), workers.indexHeapBytes());
         String problem =
-                settings.compresses()
+                settings.isCompressionEnabled()
                         ? bucket.compress(segment.segmentNumber(), workers::isClosed)
                         : "";
         observer.onIndexed(segment, bucket);
@@ -235,17 +236,17 @@ public final class SegmentRestorePipeline implements AutoCloseable {
         if (compressionProblem.isEmpty()) {
             compressionProblem = problem;
         }
-        offerToColdStorage(segment, bucketOf(segment).hasUsers(segment.segmentNumber()));
+        offerToColdStorage(segment, bucketOf(segment).hasUserAccounts(segment.segmentNumber()));
         Long lengthBytes = unreported.remove(segment);
         if (lengthBytes != null) {
             indexedBytes += lengthBytes;
-            listener.read(lengthBytes);
+            listener.onBytesRead(lengthBytes);
         }
     }
 
     private void offerToColdStorage(SegmentId segment, boolean hasUsers) {
         if (!hasUsers) {
-            cold.offer(segment, bucketOf(segment).archive());
+            cold.offer(segment, bucketOf(segment).archiver());
         }
     }
 
@@ -283,7 +284,7 @@ public final class SegmentRestorePipeline implements AutoCloseable {
                 return;
             }
             if (workers.isIdle()) {
-                cold.awaitOne();
+                cold.awaitNextGracePeriodEnd();
             } else {
                 awaitTask();
             }
@@ -291,15 +292,15 @@ public final class SegmentRestorePipeline implements AutoCloseable {
     }
 
     private void archiveWhileShort(long lengthBytes) throws IOException {
-        cold.settle();
-        if (settings.compresses()
+        cold.completeDueMoves();
+        if (settings.isCompressionEnabled()
                 && settings.mayArchive()
-                && rule.isShort(device.usableBytes() - lengthBytes)) {
+                && rule.isLowOnDiskSpace(device.usableBytes() - lengthBytes)) {
             drain(); // compression alone may end the shortage
         }
         while (cold.pendingBytes() < rule.bytesToArchive(device.usableBytes() - lengthBytes)
                 && cold.moveNext()) {
-            cold.settle();
+            cold.completeDueMoves();
         }
     }
 
@@ -307,13 +308,13 @@ public final class SegmentRestorePipeline implements AutoCloseable {
      * Returns a view of the directory that notices each segment which is renamed into place, and
      * that verifies a prepared segment before the first read.
      */
-    public Device rewritingDevice() {
+    public Device interceptingDevice() {
         return new SegmentInterceptingDevice(
                 device, SegmentId.saltOf(store.storeId()), this::replaceIfCorrupt, this::replace);
     }
 
     /** A replica's indexes omit the uncommitted entries, which an erasure must reach too. */
-    public SegmentContentHints preview() {
+    public SegmentContentHints contentHints() {
         return store.features().contains(FormatFeatures.REPLICAS)
                 ? SegmentContentHints.NONE
                 : new StandbySegmentContentHints(prepared, buckets);
@@ -327,12 +328,12 @@ public final class SegmentRestorePipeline implements AutoCloseable {
         if (!prepared.failsFirstVerification(segment)) {
             return;
         }
-        listener.warning(prepared.corruptionOf(segment.dataFile()));
+        listener.onWarning(prepared.corruptionOf(segment.dataFile()));
         prepared.forget(segment);
         SegmentCopy copy =
                 backup.manifest().segmentsOf(segment.bucketId()).get(segment.segmentNumber());
         List<String> problems =
-                backup.download(copy, rewritingDevice(), new SegmentCopier(_ -> {}));
+                backup.download(copy, interceptingDevice(), new SegmentCopier(_ -> {}));
         if (!problems.isEmpty()) {
             throw new IOException(String.join("\n", problems) + "\nrun the restore again");
         }
@@ -342,12 +343,12 @@ public final class SegmentRestorePipeline implements AutoCloseable {
         replaceIfCorrupt(segment.next()); // the new indexes depend on its header
         prepared.forget(segment);
         rewritten.add(segment);
-        bucketOf(segment).replace(segment, path);
-        cold.onChanged(segment, bucketOf(segment).archive());
+        bucketOf(segment).replaceSegment(segment, path);
+        cold.onChanged(segment, bucketOf(segment).archiver());
         onWritten(segment);
         // Deltas can fill a segment of each bucket before the next call.
         long nextBytes = store.bucketCount() * store.segmentSizeBytes();
-        if (rule.isShort(device.usableBytes() - nextBytes)) {
+        if (rule.isLowOnDiskSpace(device.usableBytes() - nextBytes)) {
             drain();
             awaitSpace(nextBytes);
         }
@@ -360,7 +361,7 @@ public final class SegmentRestorePipeline implements AutoCloseable {
             if (!copies.isEmpty()) {
                 RestoredOpenSegment open =
                         new RestoredOpenSegment(
-                                device, restored.idOf(copies.getLast()), copies.getLast());
+                                device, restored.segmentIdOf(copies.getLast()), copies.getLast());
                 workers.compute(
                         () -> {
                             open.pad();
@@ -376,12 +377,12 @@ public final class SegmentRestorePipeline implements AutoCloseable {
         for (int id = 0; id < buckets.size(); id++) {
             if (corruptBuckets.contains(id) || buckets.get(id).hasLosses()) {
                 offlineReasons.putAll(
-                        buckets.get(id).indexInOrder(restored.segmentsOf(id).size() - 1));
+                        buckets.get(id).reindexAllInOrder(restored.segmentsOf(id).size() - 1));
             }
         }
-        listener.read(Math.max(0, restored.lengthBytes() - indexedBytes));
+        listener.onBytesRead(Math.max(0, restored.lengthBytes() - indexedBytes));
         awaitSpace(0);
-        completeMoves();
+        completeArchiving();
         reportWarnings("the server");
         return offlineReasons;
     }
@@ -393,44 +394,47 @@ public final class SegmentRestorePipeline implements AutoCloseable {
     void finishPreparation(long deltaBytes) throws IOException {
         // The deltas extend a copy of each open segment, and may then start another segment.
         awaitSpace(deltaBytes + 2L * store.bucketCount() * store.segmentSizeBytes());
-        completeMoves();
+        completeArchiving();
         reportWarnings("a later run");
     }
 
     /** Describes the losses that indexing has found. */
     List<String> losses() {
-        return buckets.stream().flatMap(bucket -> bucket.losses().stream()).distinct().toList();
+        return buckets.stream()
+                .flatMap(bucket -> bucket.describeLosses().stream())
+                .distinct()
+                .toList();
     }
 
     /** Links or deletes every unlinked copy in cold storage, after the copy's grace period. */
-    public void completeMoves() throws IOException {
+    public void completeArchiving() throws IOException {
         for (UnopenedBucket bucket : buckets) {
-            bucket.archive().settle(() -> false);
+            bucket.archiver().completeDueMoves(() -> false);
         }
         for (SegmentId segment : present) {
-            cold.onChanged(segment, bucketOf(segment).archive());
+            cold.onChanged(segment, bucketOf(segment).archiver());
         }
         while (cold.pendingBytes() > 0) {
-            cold.awaitOne();
+            cold.awaitNextGracePeriodEnd();
         }
     }
 
     private void reportWarnings(String nextCompressor) throws IOException {
         if (!compressionProblem.isEmpty()) {
-            listener.warning(compressionProblem + "; " + nextCompressor + " will try again");
+            listener.onWarning(compressionProblem + "; " + nextCompressor + " will try again");
         }
-        cold.warnIfShort(rule);
+        cold.warnIfLowOnDiskSpace(rule);
     }
 
     /**
      * Records the sealed segments that still equal the backup's copies. Call after {@link #finish}.
      *
-     * @param erased the segments that were rewritten without the {@link #rewritingDevice}
+     * @param erased the segments that were rewritten without the {@link #interceptingDevice}
      */
     void recordChecksums(Set<SegmentId> erased) throws IOException {
         RestoredSegmentChecksums checksums = new RestoredSegmentChecksums();
         for (SegmentCopy copy : backup.manifest().segments()) {
-            SegmentId segment = backup.manifest().idOf(copy);
+            SegmentId segment = backup.manifest().segmentIdOf(copy);
             if (present.contains(segment)
                     && present.contains(segment.next())
                     && !rewritten.contains(segment)
@@ -451,7 +455,7 @@ public final class SegmentRestorePipeline implements AutoCloseable {
     /** Returns the store's own directory in cold storage, if any segment is there. */
     public Optional<String> coldDirectory() throws IOException {
         for (SegmentId segment : present) {
-            if (bucketOf(segment).archive().has(segment.segmentNumber())) {
+            if (bucketOf(segment).archiver().isArchived(segment.segmentNumber())) {
                 return ColdFiles.directoryOf(device, segment);
             }
         }

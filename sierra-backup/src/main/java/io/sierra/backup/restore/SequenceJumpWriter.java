@@ -38,7 +38,7 @@ record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) 
      * offline until a repair skips the sequences that it may have had.
      */
     void appendTo(SegmentCopy last) throws IOException {
-        SegmentId segment = manifest.idOf(last);
+        SegmentId segment = manifest.segmentIdOf(last);
         if (!device.exists(segment.dataFile())) {
             return;
         }
@@ -46,18 +46,18 @@ record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) 
         LogWalk logs = new LogWalk(ids, new LogWalk.Listener() {});
         long end;
         try (FrameWalk frames =
-                FrameWalk.ofNewest(
-                        ValidFrameFinder.inQuietFile(
+                FrameWalk.ofNewestSegment(
+                        ValidFrameFinder.forImmutableFile(
                                 segment, device.openForReading(segment.dataFile())))) {
-            logs.read(frames);
-            if (frames.hasLostItsEnd()) {
+            logs.replayAll(frames);
+            if (frames.hasUnknownLogEnd()) {
                 return;
             }
             end = frames.fileOffset();
         }
         List<LostEntries> jumps =
                 ids.stream()
-                        .filter(logs::isWhole)
+                        .filter(logs::isIntact)
                         .map(logs::positionOf)
                         .map(this::jumpAfter)
                         .toList();
@@ -69,12 +69,12 @@ record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) 
     private void write(List<LostEntries> jumps, SegmentId segment, long start) throws IOException {
         try (DeviceFile file = device.open(segment.dataFile())) {
             SegmentHeader header = SegmentHeader.read(file, segment);
-            long sequences = jumps.stream().mapToLong(LostEntries::numbers).sum();
+            long sequences = jumps.stream().mapToLong(LostEntries::lostCount).sum();
             ByteBuffer frames = encode(jumps, segment, start);
             long end = start + frames.remaining();
-            file.write(header.withJumps(sequences).encode(), 0);
+            file.write(header.withSkippedSequences(sequences).encode(), 0);
             file.write(frames, start);
-            file.setSize(end + FrameEncoder.lengthOfEmpty()); // see RestoredOpenSegment.pad
+            file.setSize(end + FrameEncoder.lengthOfEmptyFrame()); // see RestoredOpenSegment.pad
             file.sync();
         } catch (CorruptSegmentException _) {
             // Without its header, all partitions of the bucket are offline.
@@ -82,7 +82,7 @@ record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) 
     }
 
     private LostEntries jumpAfter(Position end) {
-        SequenceJump jump = SequenceJump.after(end.nextSequence(), age);
+        SequenceJump jump = SequenceJump.forRestore(end.nextSequence(), age);
         long logIndex = end.lastLogIndex() + 1;
         // A digest that equals the chain would mark the end as guessed.
         int digest = end.digest() ^ DIGESTS.nextInt(1, Integer.MAX_VALUE);
@@ -95,24 +95,24 @@ record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) 
                 jump.endSequence(),
                 end.digest(),
                 digest,
-                List.of(jump.marker(end.partitionId())));
+                List.of(jump.markerVersions(end.partitionId())));
     }
 
     /** The frames commit themselves, and a last frame proves that they were durable. */
     private static ByteBuffer encode(List<LostEntries> jumps, SegmentId segment, long start) {
         long lengthBytes =
                 jumps.stream().mapToLong(LostEntries::lengthBytes).sum()
-                        + FrameEncoder.lengthOfEmpty();
+                        + FrameEncoder.lengthOfEmptyFrame();
         ByteBuffer frames =
                 ByteBuffer.allocate(Math.toIntExact(lengthBytes)).order(ByteOrder.LITTLE_ENDIAN);
         FrameEncoder encoder = new FrameEncoder();
         for (LostEntries jump : jumps) {
             long offset = start + frames.position();
             FrameStamp stamp = new FrameStamp(segment, offset, offset, jump.endSequence());
-            encoder.encodeHole(FrameKind.LOST, frames, stamp, jump, (int) jump.lengthBytes());
+            encoder.encodeGapMarker(FrameKind.LOST, frames, stamp, jump, (int) jump.lengthBytes());
         }
         long offset = start + frames.position();
-        encoder.encodeDurableEnd(
+        encoder.encodeDurableEndMarker(
                 frames, new FrameStamp(segment, offset, offset, /* watermark= */ 0));
         return frames.flip();
     }

@@ -34,7 +34,7 @@ public record SpooledErasureApplier(
         BackupListener listener) {
     /** Returns true if a segment has contents of any stream that an erasure names. */
     boolean mayConcern(SegmentCopy copy, Device device) throws IOException {
-        SegmentId id = manifest.idOf(copy);
+        SegmentId id = manifest.segmentIdOf(copy);
         for (int shard = 0; shard < spool.erasureShards(); shard++) {
             Set<StreamId> streams = erasuresIn(shard).streams;
             SegmentEraser eraser =
@@ -43,7 +43,8 @@ public record SpooledErasureApplier(
                             event -> streams.contains(event.streamId()),
                             /* isObsolete= */ _ -> false);
             if (!streams.isEmpty()
-                    && eraser.isNeeded(device.openForReading(id.dataFile()), copy.lengthBytes())) {
+                    && eraser.needsRewrite(
+                            device.openForReading(id.dataFile()), copy.lengthBytes())) {
                 return true;
             }
         }
@@ -59,7 +60,8 @@ public record SpooledErasureApplier(
             for (SegmentCopy copy : segments) {
                 isChanged |=
                         !erasures.all.isEmpty()
-                                && preview.mayHoldStreamsOf(manifest.idOf(copy), erasures.all)
+                                && preview.mayContainStreamsOf(
+                                        manifest.segmentIdOf(copy), erasures.all)
                                 && apply(erasures, copy, device, nowNanos);
             }
         }
@@ -98,7 +100,7 @@ public record SpooledErasureApplier(
                     return true;
                 }
             }
-            return exact.concern(event);
+            return exact.covers(event);
         }
     }
 
@@ -122,24 +124,25 @@ public record SpooledErasureApplier(
         try {
             return rewrite(erasures, copy, device, nowNanos);
         } catch (CorruptSegmentException e) {
-            if (copy.damages().isEmpty()) {
+            if (copy.corruptions().isEmpty()) {
                 throw e;
             }
-            listener.skipped("cannot erase events from a corrupt file: " + e.getMessage());
+            listener.onDeletionSkipped(
+                    "cannot erase events from a corrupt file: " + e.getMessage());
             return false;
         }
     }
 
     private boolean rewrite(ShardErasures erasures, SegmentCopy copy, Device device, long nowNanos)
             throws IOException {
-        SegmentId id = manifest.idOf(copy);
+        SegmentId id = manifest.segmentIdOf(copy);
         SegmentEraser eraser =
                 new SegmentEraser(id, erasures::covers, /* isObsolete= */ _ -> false);
-        if (!copy.damages().isEmpty()) {
-            var _ = eraser.passingDamage();
+        if (!copy.corruptions().isEmpty()) {
+            var _ = eraser.withCorruptFramesRetained();
         }
         boolean isNeeded =
-                eraser.isNeeded(device.openForReading(id.dataFile()), copy.lengthBytes());
+                eraser.needsRewrite(device.openForReading(id.dataFile()), copy.lengthBytes());
         if (isNeeded) {
             RestoreDirectory.rewrite(device, id, copy.lengthBytes(), eraser, nowNanos);
         }

@@ -56,8 +56,8 @@ public record StandbyDataDirectory(
      */
     public Status prepare(Instant now) throws IOException {
         RecoveryPoints points = new RecoveryPoints(source);
-        BackupManifest base = points.startOf(Optional.empty());
-        Instant recoveryPoint = points.newest().orElse(Instant.parse(base.finishedAt()));
+        BackupManifest base = points.baseBackupFor(Optional.empty());
+        Instant recoveryPoint = points.newestTime().orElse(Instant.parse(base.finishedAt()));
         PromotionForecast forecast = new PromotionForecast(source, base, device);
         Status status;
         try (BaseBackupCopier copy =
@@ -78,8 +78,8 @@ public record StandbyDataDirectory(
             Instant now)
             throws IOException {
         copy.scrub(now.toEpochMilli());
-        if (settings.compresses() && hasSpaceToCompress(base)) {
-            copy.prepared().requireCompression();
+        if (settings.isCompressionEnabled() && hasSpaceToCompress(base)) {
+            copy.standbySegments().requireCompression();
         }
         return copy.run(
                 new HashMap<>(),
@@ -113,15 +113,16 @@ public record StandbyDataDirectory(
         StandbySegmentRecordStore records = new StandbySegmentRecordStore(device);
         records.createDirectories(base.store().bucketCount());
         Map<SegmentId, String> checksums =
-                base.segments().stream().collect(Collectors.toMap(base::idOf, SegmentCopy::sha256));
+                base.segments().stream()
+                        .collect(Collectors.toMap(base::segmentIdOf, SegmentCopy::sha256));
         segments.afterIndexing(
                 (segment, bucket) -> records.write(segment, bucket, checksums, now.toEpochMilli()));
-        return segments.copy();
+        return segments.copySegments();
     }
 
     private static void requireNoLoss(BackupManifest base, List<String> losses)
             throws CorruptBackupTargetException {
-        List<String> problems = new ArrayList<>(base.damages());
+        List<String> problems = new ArrayList<>(base.corruptions());
         problems.addAll(losses);
         if (!problems.isEmpty()) {
             throw new CorruptBackupTargetException(

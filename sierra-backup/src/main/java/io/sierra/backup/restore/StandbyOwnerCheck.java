@@ -22,7 +22,7 @@ final class StandbyOwnerCheck {
             throws IOException {
         if (BackupDirectoryLayout.isStandby(device)
                 && anyHeader(device)
-                        .filter(header -> !header.isOfStore(backup.storeId()))
+                        .filter(header -> !header.belongsToStore(backup.storeId()))
                         .isPresent()) {
             throw new IOException(
                     "%s is the standby of another store than the one in %s: specify the standby's own target, or an empty directory"
@@ -34,7 +34,7 @@ final class StandbyOwnerCheck {
     private static Optional<SegmentHeader> anyHeader(Device device) throws IOException {
         for (int id = 0; device.exists(SegmentId.bucketDirectory(id)); id++) {
             for (String name : device.list(SegmentId.segmentsDirectory(id)).reversed()) {
-                int number = SegmentId.numberOf(name);
+                int number = SegmentId.parseDirectoryName(name);
                 Optional<SegmentHeader> header =
                         number < 0
                                 ? Optional.empty()

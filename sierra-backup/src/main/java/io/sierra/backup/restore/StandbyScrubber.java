@@ -30,7 +30,7 @@ record StandbyScrubber(
         StandbySegmentRecordStore records = new StandbySegmentRecordStore(device);
         verify(
                 select(segment -> recordOf(segment).isScrubDue(nowMillis)),
-                (segment, found) -> records.update(segment, found.verifiedAt(nowMillis)));
+                (segment, found) -> records.update(segment, found.withVerificationTime(nowMillis)));
     }
 
     /**
@@ -101,7 +101,7 @@ record StandbyScrubber(
             prepared.markVerified(segment);
         } else {
             prepared.markCorrupt(segment);
-            listener.warning(prepared.corruptionOf(corruptFile.get()));
+            listener.onWarning(prepared.corruptionOf(corruptFile.get()));
         }
     }
 }

@@ -30,7 +30,7 @@ record StandbySegmentContentHints(StandbySegmentSet prepared, List<UnopenedBucke
     }
 
     @Override
-    public boolean mayHoldStreamsOf(SegmentId segment, Collection<Tombstone> ranges) {
+    public boolean mayContainStreamsOf(SegmentId segment, Collection<Tombstone> ranges) {
         if (!prepared.contains(segment)) {
             return true;
         }
@@ -39,7 +39,7 @@ record StandbySegmentContentHints(StandbySegmentSet prepared, List<UnopenedBucke
                         .map(range -> StreamKey.of(range.streamId(), range.partitionId()))
                         .toList();
         try {
-            return bucketOf(segment).indexesAny(segment.segmentNumber(), streams);
+            return bucketOf(segment).containsAnyStream(segment.segmentNumber(), streams);
         } catch (IOException _) {
             return true;
         }

@@ -25,7 +25,7 @@ import java.util.TreeMap;
  */
 record StandbySegmentRecordStore(Device device) {
     private static String directoryOf(int bucketId) {
-        return BackupDirectoryLayout.preparedDirectory(bucketId);
+        return BackupDirectoryLayout.standbyRecordsDirectory(bucketId);
     }
 
     /** Marks the directory as a standby. */
@@ -63,7 +63,7 @@ record StandbySegmentRecordStore(Device device) {
                         Objects.requireNonNull(checksums.get(segment.next())),
                         OfflineIndexFileManager.formatVersion(),
                         isCompressed(segment),
-                        bucket.hasUsers(segment.segmentNumber()),
+                        bucket.hasUserAccounts(segment.segmentNumber()),
                         bucket.hasDeadlineRecords(segment.segmentNumber()),
                         files,
                         nowMillis)
@@ -72,7 +72,7 @@ record StandbySegmentRecordStore(Device device) {
 
     private boolean isCompressed(SegmentId segment) throws IOException {
         try (DeviceFile file = device.openForReading(segment.dataFile())) {
-            return file.compression() != null;
+            return file.compressedSegment() != null;
         }
     }
 

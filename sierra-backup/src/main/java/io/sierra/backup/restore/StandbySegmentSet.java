@@ -51,7 +51,7 @@ public final class StandbySegmentSet {
         for (int id = 0; isStandby && id < backup.store().bucketCount(); id++) {
             List<SegmentCopy> copies = backup.segmentsOf(id);
             for (int i = 0; i + 1 < copies.size(); i++) {
-                SegmentId segment = backup.idOf(copies.get(i));
+                SegmentId segment = backup.segmentIdOf(copies.get(i));
                 Optional<StandbySegmentRecord> found = records.read(segment);
                 if (found.isPresent()
                         && found.get().sha256().equals(copies.get(i).sha256())
@@ -73,7 +73,7 @@ public final class StandbySegmentSet {
         boolean isCurrent =
                 found.nextSha256().equals(next.sha256())
                         && found.indexVersion() == OfflineIndexFileManager.formatVersion()
-                        && found.describes(device, segment.directory());
+                        && found.matchesDirectory(device, segment.directory());
         (isCurrent ? prepared : outdated).put(segment, found);
         hasCompressed |= found.isCompressed();
         hasDeadlineRecords |= found.hasDeadlineRecords();
@@ -85,7 +85,7 @@ public final class StandbySegmentSet {
     }
 
     /** Returns true if the restore may keep a compressed segment, whatever its settings. */
-    public boolean hasCompressed() {
+    public boolean hasCompressedSegments() {
         return hasCompressed;
     }
 
@@ -115,7 +115,7 @@ public final class StandbySegmentSet {
      */
     boolean hasReusableData(SegmentId segment) throws IOException {
         StandbySegmentRecord found = outdated.get(segment);
-        return found != null && found.dataFile().matches(device, segment.dataFile());
+        return found != null && found.dataFileChecksum().matches(device, segment.dataFile());
     }
 
     /** Verifies a prepared segment's data, unless this process already has. True means corrupt. */
@@ -123,7 +123,7 @@ public final class StandbySegmentSet {
         StandbySegmentRecord found = prepared.get(segment);
         return found != null
                 && verified.add(segment)
-                && !found.dataFile().matches(device, segment.dataFile());
+                && !found.dataFileChecksum().matches(device, segment.dataFile());
     }
 
     boolean isVerified(SegmentId segment) {
@@ -170,7 +170,7 @@ public final class StandbySegmentSet {
      * Deletes a segment's record, and throws if its data is corrupt. Call before an erasure that
      * cannot download the segment again.
      */
-    public void verifyAndForget(SegmentId segment) throws IOException {
+    public void verifyAndDeleteRecord(SegmentId segment) throws IOException {
         boolean isCorrupt = failsFirstVerification(segment);
         forget(segment);
         if (isCorrupt) {
@@ -187,7 +187,7 @@ public final class StandbySegmentSet {
     }
 
     /** Deletes all records. Call before a store opens the directory. */
-    public void forgetAll() throws IOException {
+    public void deleteAllRecords() throws IOException {
         prepared.clear();
         if (isStandby) {
             records.deleteAll();

@@ -46,7 +46,7 @@ final class TombstoneAppender {
     }
 
     private void send(EventStore store, int partitionId, NewEvent tombstone) {
-        var reply = sender.send(store, Tombstone.keyOf(partitionId), List.of(tombstone));
+        var reply = sender.send(store, Tombstone.partitionKeyOf(partitionId), List.of(tombstone));
         inFlight.add(new Append(partitionId, tombstone, reply));
     }
 

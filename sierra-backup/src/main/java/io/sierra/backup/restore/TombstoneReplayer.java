@@ -125,7 +125,9 @@ public final class TombstoneReplayer {
             case Expiry.Prefix(String prefix, _) -> !prefix.equals(Deadline.PREFIX);
             case Expiry.Trim _ when RejectionReasonRecord.isStream(erasure.streamId()) -> false;
             case Expiry.Trim trim ->
-                    trim.isAll() || !holdsCheckpoints(erasure.streamId(), Tombstone.keyIn(payload));
+                    trim.isAll()
+                            || !holdsCheckpoints(
+                                    erasure.streamId(), Tombstone.parsePartitionKey(payload));
         };
     }
 
@@ -162,7 +164,7 @@ public final class TombstoneReplayer {
 
     /** Returns true if the stream holds consumer checkpoints, so later trims are unsafe. */
     private static boolean holdsCheckpoints(StreamId stream, PartitionKey key) {
-        return CheckpointStreamNaming.contains(stream.toString())
+        return CheckpointStreamNaming.isCheckpointStream(stream.toString())
                 || StreamTrimOperation.isReserved(stream, key);
     }
 
@@ -183,7 +185,7 @@ public final class TombstoneReplayer {
             for (SpooledTombstone tombstone : prefixes) {
                 if (tombstone.erasure().expiry() instanceof Expiry.Prefix(String prefix, _)
                         && reportedPrefixes.add(prefix)) {
-                    listener.skipped(prefix + "*: expired events are restored");
+                    listener.onDeletionSkipped(prefix + "*: expired events are restored");
                 }
             }
         }
@@ -194,7 +196,7 @@ public final class TombstoneReplayer {
         for (SpooledTombstone tombstone : erasures) {
             Tombstone erasure = tombstone.erasure();
             if (selected == PostBackupDeletionPolicy.NONE && namesRestoredEvents(erasure)) {
-                listener.skipped(
+                listener.onDeletionSkipped(
                         describe(erasure.streamId(), erasure.firstVersion(), erasure.lastVersion())
                                 + "; WARNING: the erased data is restored");
             }
@@ -207,7 +209,7 @@ public final class TombstoneReplayer {
             Tombstone erasure = tombstone.erasure();
             long end = ends[erasure.partitionId()];
             if (!namesRestoredEvents(erasure) && tombstone.covered().firstSequence() < end) {
-                listener.skipped(
+                listener.onDeletionSkipped(
                         "%s: erasure from version %d; WARNING: any erased data that the backup has is restored"
                                 .formatted(erasure.streamId(), tombstone.covered().firstVersion()));
             }
@@ -237,7 +239,7 @@ public final class TombstoneReplayer {
         trims.forEach((stream, later) -> {
             if (later.firstSequence < ends[stream.partitionId()]
                     && warns == (later.isAll || erased.contains(stream))) {
-                listener.skipped(
+                listener.onDeletionSkipped(
                         stream.id()
                                 + (later.isAll
                                         ? ": the deleted stream is restored"
@@ -251,7 +253,7 @@ public final class TombstoneReplayer {
                 .filter(erasure -> warns && mayFollowExpiry(erasure))
                 .map(erasure -> erasure.streamId() + ": expired events are restored" + NOT_ERASED)
                 .distinct()
-                .forEach(listener::skipped);
+                .forEach(listener::onDeletionSkipped);
     }
 
     private boolean mayFollowExpiry(Tombstone erasure) {
@@ -259,7 +261,7 @@ public final class TombstoneReplayer {
                 && prefixes.stream()
                         .map(SpooledTombstone::erasure)
                         .filter(expiry -> expiry.partitionId() == erasure.partitionId())
-                        .anyMatch(expiry -> expiry.isAbout(erasure.streamId()));
+                        .anyMatch(expiry -> expiry.mayCoverStream(erasure.streamId()));
     }
 
     /** Writes the tombstones, except in offline partitions. */
@@ -360,7 +362,8 @@ public final class TombstoneReplayer {
     private boolean isOffline(EventStore store, int partitionId, String deletion) {
         boolean isOffline = store.engine().failureOf(partitionId) != null;
         if (isOffline) {
-            listener.skipped("%s: partition %d is offline".formatted(deletion, partitionId));
+            listener.onDeletionSkipped(
+                    "%s: partition %d is offline".formatted(deletion, partitionId));
         }
         return isOffline;
     }
@@ -388,7 +391,7 @@ public final class TombstoneReplayer {
         NewTombstone recreated =
                 lastVersion < erasure.firstVersion()
                         ? null
-                        : NewTombstone.of(
+                        : NewTombstone.createErasure(
                                 store.engine().reader(),
                                 id,
                                 erasure.streamId(),
@@ -400,7 +403,7 @@ public final class TombstoneReplayer {
                                 /* user= */ null);
         if (recreated != null) {
             appender.append(store, id, recreated.event());
-            listener.applied(
+            listener.onDeletionApplied(
                     describe(
                             erasure.streamId(), recreated.firstVersion(), recreated.lastVersion()));
         }
@@ -417,11 +420,11 @@ public final class TombstoneReplayer {
             appender.append(
                     store,
                     id,
-                    ExpiryTombstoneFactory.prefix(
+                    ExpiryTombstoneFactory.createPrefixExpiry(
                             id, prefix, except, erasure.firstSequence(), end, latestMillis));
             appender.flush(store); // a prefix's tombstones must stay in order
             if (reportedPrefixes.add(prefix)) {
-                listener.applied(prefix + "*: expiry by age");
+                listener.onDeletionApplied(prefix + "*: expiry by age");
             }
         }
     }
@@ -435,7 +438,7 @@ public final class TombstoneReplayer {
         EventReader reader = store.engine().reader();
         if (later.isAll) {
             NewTombstone all =
-                    ExpiryTombstoneFactory.trimAll(
+                    ExpiryTombstoneFactory.createTrimAll(
                             reader,
                             id,
                             stream.id(),
@@ -445,13 +448,13 @@ public final class TombstoneReplayer {
                             /* user= */ null);
             if (all != null) {
                 appender.append(store, id, all.event());
-                listener.applied(stream.id() + ": deletion of the whole stream");
+                listener.onDeletionApplied(stream.id() + ": deletion of the whole stream");
             }
         } else {
             NewTombstone byAge = trim(reader, stream, later.byAge);
             if (byAge != null) {
-                appender.append(store, id, byAge.byAge().event());
-                listener.applied(
+                appender.append(store, id, byAge.withAgeRetentionFlag().event());
+                listener.onDeletionApplied(
                         "%s: expiry by age before version %d"
                                 .formatted(stream.id(), byAge.lastVersion() + 1));
             }
@@ -473,10 +476,10 @@ public final class TombstoneReplayer {
         NewTombstone trim = before == null ? null : trim(reader, stream, before);
         if (trim != null) {
             appender.append(store, stream.partitionId(), trim.event());
-            listener.applied("%s: trim before version %d".formatted(stream.id(), before));
+            listener.onDeletionApplied("%s: trim before version %d".formatted(stream.id(), before));
         }
         if (partial.last() > limit.beforeVersion()) {
-            listener.skipped(
+            listener.onDeletionSkipped(
                     "%s: trim before version %d: %s%s"
                             .formatted(
                                     stream.id(),
@@ -488,7 +491,7 @@ public final class TombstoneReplayer {
 
     private static @Nullable NewTombstone trim(
             EventReader reader, RestoredStreamId stream, long before) throws IOException {
-        return ExpiryTombstoneFactory.trim(
+        return ExpiryTombstoneFactory.createTrim(
                 reader,
                 stream.partitionId(),
                 stream.id(),

@@ -193,7 +193,7 @@ public final class TombstoneSpool implements Closeable {
             while (in.hasRemaining()) {
                 int partitionId = in.position(in.position() + Integer.BYTES).getInt();
                 long sequence = in.getLong();
-                byte[] body = DeltaRecordCodec.bytes(in, in.getInt());
+                byte[] body = DeltaRecordCodec.readBytes(in, in.getInt());
                 if (sequence != SNAPSHOT) {
                     visitor.visit(tombstone(partitionId, sequence, body));
                 }
@@ -224,7 +224,7 @@ public final class TombstoneSpool implements Closeable {
                             while (in.hasRemaining()) {
                                 int partitionId = in.getInt();
                                 long sequence = in.getLong();
-                                byte[] body = DeltaRecordCodec.bytes(in, in.getInt());
+                                byte[] body = DeltaRecordCodec.readBytes(in, in.getInt());
                                 if (sequence == SNAPSHOT) {
                                     snapshots.accept(snapshot(partitionId, ByteBuffer.wrap(body)));
                                 } else {
@@ -275,7 +275,7 @@ public final class TombstoneSpool implements Closeable {
 
     private static Snapshot snapshot(int partitionId, ByteBuffer in) {
         PartitionKey key = new PartitionKey(in.getLong(), in.getLong());
-        StreamId id = StreamId.ofUtf8(DeltaRecordCodec.bytes(in, Byte.toUnsignedInt(in.get())));
+        StreamId id = StreamId.ofUtf8(DeltaRecordCodec.readBytes(in, Byte.toUnsignedInt(in.get())));
         String kind = StandardCharsets.UTF_8.decode(in).toString();
         return new Snapshot(new RestoredStreamId(partitionId, id, key), kind);
     }
@@ -288,14 +288,17 @@ public final class TombstoneSpool implements Closeable {
                 Objects.requireNonNull(Tombstone.parse(partitionId, 0, 0, nanos, payload));
         Tombstone covered =
                 erasure.expiry() == null
-                        ? TombstonePayload.includingLost(erasure, payload)
+                        ? TombstonePayload.extendToLostEvents(erasure, payload)
                         : erasure;
         boolean isPrefix = erasure.expiry() instanceof Expiry.Prefix;
-        PartitionKey key = isPrefix ? Tombstone.keyOf(partitionId) : Tombstone.keyIn(payload);
-        long from = erasure.expiry() == null ? TombstonePayload.fromVersionIn(payload) : -1;
+        PartitionKey key =
+                isPrefix
+                        ? Tombstone.partitionKeyOf(partitionId)
+                        : Tombstone.parsePartitionKey(payload);
+        long from = erasure.expiry() == null ? TombstonePayload.parseFromVersion(payload) : -1;
         return new SpooledTombstone(
                 sequence,
-                TombstonePayload.asRequested(erasure, payload),
+                TombstonePayload.extendToRequestedRange(erasure, payload),
                 covered,
                 key,
                 TrimTombstoneMetadata.parse(payload),

@@ -33,7 +33,8 @@ record UncommittedEntryRemover(Device segments, BackupManifest manifest) {
         for (int bucketId = 0; bucketId < manifest.store().bucketCount(); bucketId++) {
             List<SegmentCopy> copies = manifest.segmentsOf(bucketId);
             if (!copies.isEmpty() && !copies.getLast().file().isEmpty()) {
-                removed.addAll(removeFrom(manifest.inStore(copies.getLast()), nowNanos));
+                removed.addAll(
+                        removeFrom(manifest.withDataDirectoryPath(copies.getLast()), nowNanos));
             }
         }
         return removed;
@@ -44,9 +45,9 @@ record UncommittedEntryRemover(Device segments, BackupManifest manifest) {
         if (entries.isEmpty()) {
             return List.of();
         }
-        SegmentId id = manifest.idOf(copy);
+        SegmentId id = manifest.segmentIdOf(copy);
         SegmentEraser eraser =
-                new SegmentEraser(id, _ -> false, entries::containsKey).passingDamage();
+                new SegmentEraser(id, _ -> false, entries::containsKey).withCorruptFramesRetained();
         RestoreDirectory.rewrite(segments, id, copy.lengthBytes(), eraser, nowNanos);
         return entries.values().stream().map(Entry::line).toList();
     }
@@ -60,14 +61,15 @@ record UncommittedEntryRemover(Device segments, BackupManifest manifest) {
         Map<Long, Entry> byOffset = new HashMap<>();
         Set<Integer> tooLong = new HashSet<>();
         try (FrameWalk frames =
-                BackupTarget.ofRestore(segments).walkRemains(copy, manifest.idOf(copy))) {
+                BackupTarget.forRestoreDirectory(segments)
+                        .walkFramesAllowingTruncation(copy, manifest.segmentIdOf(copy))) {
             while (frames.nextValid()) {
                 FrameReader entry = frames.frame();
                 if (entry.kind().isLogEntry()
                         && entry.firstSequence() >= ends.applyAsLong(entry.partitionId())) {
                     byOffset.put(
                             entry.fileOffset(),
-                            new Entry(entry.partitionId(), RemovedEntriesFile.lineOf(entry)));
+                            new Entry(entry.partitionId(), RemovedEntriesFile.formatLine(entry)));
                     if (entry.endSequence() > entry.firstSequence()) {
                         tooLong.add(entry.partitionId());
                     }

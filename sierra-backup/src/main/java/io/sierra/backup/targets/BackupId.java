@@ -37,7 +37,7 @@ public final class BackupId {
         return Instant.from(TIME.parse(id.split("_", -1)[0])).toEpochMilli();
     }
 
-    public static long deltaOf(String baseId) {
+    public static long deltaNumberOf(String baseId) {
         return Long.parseLong(baseId.split("_", -1)[1]);
     }
 }

@@ -53,7 +53,7 @@ public final class DirectoryObjectStore implements ObjectStore {
         try {
             write(new ByteArrayInputStream(contents), temporary);
             // Unlike a rename, a link fails if the name exists.
-            InodeExhaustionDetector.explaining(() -> Files.createLink(path, temporary));
+            InodeExhaustionDetector.runWithDiagnosis(() -> Files.createLink(path, temporary));
         } catch (FileAlreadyExistsException e) {
             isCreated = false;
         } finally {
@@ -110,7 +110,7 @@ public final class DirectoryObjectStore implements ObjectStore {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(root.resolve(folder))) {
             for (Path child : children) {
                 String key = (folder.isEmpty() ? "" : folder + "/") + child.getFileName();
-                if (OsGeneratedFileFilter.isForeign(String.valueOf(child.getFileName()))
+                if (OsGeneratedFileFilter.isOsGenerated(String.valueOf(child.getFileName()))
                         || (key.compareTo(afterKey) < 0 && !afterKey.startsWith(key))
                         || (entries.size() == limit && entries.ceilingKey(key) == null)) continue;
                 if (Files.isDirectory(child)) {
@@ -134,10 +134,10 @@ public final class DirectoryObjectStore implements ObjectStore {
 
     private static void write(InputStream contents, Path file) throws IOException {
         try (OutputStream out =
-                InodeExhaustionDetector.explaining(() -> FileAccess.newOutputStream(file))) {
+                InodeExhaustionDetector.runWithDiagnosis(() -> FileAccess.newOutputStream(file))) {
             contents.transferTo(out);
         }
-        FileOwnership.assign(file);
+        FileOwnership.assignOwner(file);
         sync(file);
     }
 

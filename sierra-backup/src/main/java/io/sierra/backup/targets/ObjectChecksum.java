@@ -36,7 +36,7 @@ public final class ObjectChecksum {
     }
 
     /** Returns an object without its checksum. */
-    public static ByteBuffer verified(String key, byte[] object, String description)
+    public static ByteBuffer verifyAndStrip(String key, byte[] object, String description)
             throws CorruptBackupTargetException {
         ByteBuffer contents = ByteBuffer.wrap(object);
         int end = contents.limit() - Integer.BYTES;
@@ -51,7 +51,7 @@ public final class ObjectChecksum {
             throws IOException {
         try {
             if (target.exists(path)) {
-                return verified(path, AtomicFile.read(target, path), target.describe(path));
+                return verifyAndStrip(path, AtomicFile.read(target, path), target.describe(path));
             }
         } catch (CorruptBackupTargetException e) {
             problems.accept(String.valueOf(e.getMessage()));

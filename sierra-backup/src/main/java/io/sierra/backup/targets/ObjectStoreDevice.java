@@ -42,7 +42,7 @@ public final class ObjectStoreDevice implements Device {
     }
 
     @Override
-    public void requireLock() throws IOException {
+    public void requireLockHeld() throws IOException {
         Objects.requireNonNull(lease).confirm();
     }
 
@@ -110,7 +110,7 @@ public final class ObjectStoreDevice implements Device {
 
     @Override
     public void rename(String from, String to) throws IOException {
-        requireLock();
+        requireLockHeld();
         objects.put(to, Objects.requireNonNull(staging).path().resolve(localName(from)));
         delete(from);
     }
@@ -120,7 +120,7 @@ public final class ObjectStoreDevice implements Device {
         if (staged.remove(path)) {
             local().delete(localName(path));
         } else if (exists(path)) {
-            requireLock();
+            requireLockHeld();
             objects.delete(path);
         }
     }

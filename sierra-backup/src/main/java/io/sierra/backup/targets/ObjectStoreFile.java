@@ -40,7 +40,8 @@ final class ObjectStoreFile implements DeviceFile {
 
     static DeviceFile open(ObjectStore objects, ObjectStore.Entry object) throws IOException {
         ObjectStoreFile file = new ObjectStoreFile(objects, object);
-        DeviceFile unpacked = object.key().endsWith(".evts") ? PackedSegmentFile.of(file) : file;
+        DeviceFile unpacked =
+                object.key().endsWith(".evts") ? PackedSegmentFile.wrapIfPacked(file) : file;
         if (file.failure
                 != null) { // PackedSegmentFile takes an unreadable file for an unpacked file
             throw file.failure;

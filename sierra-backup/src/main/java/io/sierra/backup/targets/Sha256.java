@@ -19,12 +19,12 @@ public final class Sha256 {
     public static String of(byte[] bytes) {
         Sha256 sha = new Sha256();
         sha.digest.update(bytes);
-        return sha.hex();
+        return sha.hexDigest();
     }
 
     /** Hashes a file's bytes on disk, without unpacking them. */
     public static String of(DeviceFile file) throws IOException {
-        return of(file.stored(), file.stored().size());
+        return of(file.physicalFile(), file.physicalFile().size());
     }
 
     /** Hashes the start of a file. */
@@ -36,7 +36,7 @@ public final class Sha256 {
                     chunk.clear().limit((int) Math.min(CHUNK_BYTES, lengthBytes - offset)), offset);
             sha.add(chunk.flip());
         }
-        return sha.hex();
+        return sha.hexDigest();
     }
 
     /** Hashes the remaining bytes of the buffer without changing its position. */
@@ -50,7 +50,7 @@ public final class Sha256 {
     }
 
     /** Returns the hash in lower-case hexadecimal and resets the hasher. */
-    public String hex() {
+    public String hexDigest() {
         return HexFormat.of().formatHex(digest.digest());
     }
 

@@ -25,14 +25,15 @@ record StagingDirectory(Path path, Device device) implements Closeable {
     static StagingDirectory createIn(Path parent) throws IOException {
         FileOwnership.createDirectories(parent);
         Path path =
-                InodeExhaustionDetector.explaining(() -> Files.createTempDirectory(parent, PREFIX));
+                InodeExhaustionDetector.runWithDiagnosis(
+                        () -> Files.createTempDirectory(parent, PREFIX));
         try (DirectoryStream<Path> siblings = Files.newDirectoryStream(parent, PREFIX + "*")) {
             for (Path sibling : siblings) {
                 removeIfAbandoned(sibling, path);
             }
         }
         StagingDirectory staging = lock(path);
-        InodeExhaustionDetector.explaining(() -> Files.createFile(path.resolve(MARKER)));
+        InodeExhaustionDetector.runWithDiagnosis(() -> Files.createFile(path.resolve(MARKER)));
         return staging;
     }
 

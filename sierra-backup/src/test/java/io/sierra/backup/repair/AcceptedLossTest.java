@@ -101,7 +101,7 @@ final class AcceptedLossTest {
 
     /** Appends a transaction with one event for each of several streams. */
     private void append(int partitionId, int events, String payload) {
-        if (disk.bucket().damageOf(partitionId) == null) {
+        if (disk.bucket().corruptionOf(partitionId) == null) {
             acknowledged.addAll(
                     eventsOf(
                             disk.append(
@@ -143,7 +143,7 @@ final class AcceptedLossTest {
     }
 
     private void corrupt(CorruptionKind corruption) throws IOException {
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
         corruption.applyTo(disk);
     }
@@ -217,7 +217,7 @@ final class AcceptedLossTest {
         disk.awaitIndexes();
         int segments = disk.bucket().status().segments();
         for (int id = 0; id < PARTITIONS; id++) {
-            while (disk.bucket().damageOf(id) == null
+            while (disk.bucket().corruptionOf(id) == null
                     && disk.bucket().status().segments() < segments + 2) {
                 append(id, 2, "y".repeat(4_000));
             }
@@ -262,8 +262,8 @@ final class AcceptedLossTest {
             assertThat(repair(copied.disk()).isEmpty()).isFalse();
             for (int start = 0; start < 2; start++) {
                 copied.start();
-                assertThat(copied.bucket().damageOf(0)).isNull();
-                assertThat(copied.bucket().damageOf(1)).isNull();
+                assertThat(copied.bucket().corruptionOf(0)).isNull();
+                assertThat(copied.bucket().corruptionOf(1)).isNull();
                 copied.append(0, "more");
                 copied.append(1, "more");
                 copied.kill();
@@ -279,7 +279,7 @@ final class AcceptedLossTest {
     private static RepairPlan repair(Device device) throws IOException {
         RepairPlan plan = plan(device);
         if (!plan.isEmpty()) {
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     StoreFiles.open(device),
                     plan,
                     NOON,
@@ -356,11 +356,11 @@ final class AcceptedLossTest {
     @SystemTest
     void acceptLoss_succeedsAfterRandomCorruption(long seed) throws IOException {
         Random random = new Random(seed);
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
         for (int round = 0; round < 2; round++) {
             for (int places = 1 + random.nextInt(4); places > 0; places--) {
-                damageAnything(random);
+                corruptAnything(random);
             }
             if (random.nextInt(3) == 0) {
                 detectLossInServer();
@@ -376,7 +376,7 @@ final class AcceptedLossTest {
     }
 
     /** Corrupts a random place other than the last frame, which records the log's durable end. */
-    private void damageAnything(Random random) throws IOException {
+    private void corruptAnything(Random random) throws IOException {
         List<SegmentFile> segments = StoreFiles.open(disk.disk()).segments(0);
         int segment = random.nextInt(segments.size());
         if (!segments.get(segment).hasFrames()) {
@@ -490,7 +490,7 @@ final class AcceptedLossTest {
         Map<String, List<StoredEvent>> streams = new HashMap<>();
         for (int id = 0; id < PARTITIONS; id++) {
             int partitionId = id;
-            assertThat(store.engine().bucket(0).damageOf(id)).isNull();
+            assertThat(store.engine().bucket(0).corruptionOf(id)).isNull();
             assertThat(eventsOf(store, id).stream().map(StoredEvent::withoutContent))
                     .containsExactlyElementsOf(
                             events.stream().filter(e -> e.partitionId() == partitionId).toList());
@@ -736,7 +736,7 @@ final class AcceptedLossTest {
     @Test
     void backupAfterAcceptedLoss_copiesTheRepairedSegmentAgain() throws IOException {
         MemoryDevice target = new MemoryDevice();
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
         backUpAndRestore(disk.disk(), target, new MemoryDevice());
         disk.start();
@@ -753,7 +753,7 @@ final class AcceptedLossTest {
     @Test
     void repairWithBackup_acceptsOnlyTheLossesThatTheBackupLacks() throws IOException {
         MemoryDevice target = new MemoryDevice();
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
         backUpAndRestore(disk.disk(), target, new MemoryDevice());
         disk.start();
@@ -767,7 +767,7 @@ final class AcceptedLossTest {
                         Optional.of(BackupTarget.open(target)),
                         Optional.of(NOON),
                         _ -> {});
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(disk.disk()),
                 plan,
                 NOON,
@@ -791,7 +791,7 @@ final class AcceptedLossTest {
         for (int i = 0; i < 6; i++) {
             append(i % PARTITIONS, 1, "after the damage");
         }
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
         backUpAndRestore(disk.disk(), target, new MemoryDevice());
         Frame first = disk.entry(segment, 1);
@@ -817,7 +817,7 @@ final class AcceptedLossTest {
                         Optional.of(BackupTarget.open(target)),
                         Optional.empty(),
                         _ -> {});
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(disk.disk()),
                 plan,
                 NOON,
@@ -850,7 +850,7 @@ final class AcceptedLossTest {
     void acceptLoss_unindexedSegment_deletesItsStaleMergedIndex() throws IOException {
         fillUpTo(IndexOptions.DEFAULT_FAN_OUT + 1);
         disk.awaitMerges();
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
         int last = IndexOptions.DEFAULT_FAN_OUT - 1;
         deleteIndexes(last);
@@ -862,17 +862,17 @@ final class AcceptedLossTest {
         assertThat(lost(survivors)).isNotEmpty();
         assertThat(repair(disk.disk()).lost()).isEmpty();
 
-        assertThat(StoreFiles.open(disk.disk()).runFiles(0)).isEmpty();
+        assertThat(StoreFiles.open(disk.disk()).mergedIndexFiles(0)).isEmpty();
         assertServed(disk.disk(), survivors, /* versionsKnown= */ false);
     }
 
     @Test
     void repair_keepsACopyOfTheReplacedFiles() throws IOException {
         corrupt(CorruptionKind.TWO_PARTITIONS);
-        byte[] damaged = disk.bytesOf(1);
+        byte[] corrupted = disk.bytesOf(1);
         RepairPlan plan = plan(disk.disk());
         String side =
-                RepairExecutor.carryOut(
+                RepairExecutor.execute(
                         StoreFiles.open(disk.disk()),
                         plan,
                         NOON,
@@ -880,7 +880,7 @@ final class AcceptedLossTest {
                         BackupListener.NONE);
 
         String directory = side + "/" + new SegmentId(0, 1, 0).directory();
-        assertThat(AtomicFile.read(disk.disk(), directory + "/data.evts")).isEqualTo(damaged);
+        assertThat(AtomicFile.read(disk.disk(), directory + "/data.evts")).isEqualTo(corrupted);
         assertThat(disk.disk().list(directory))
                 .contains("index.eidx", "partition.pidx", "stream.sidx");
     }

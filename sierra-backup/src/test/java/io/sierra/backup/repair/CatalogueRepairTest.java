@@ -22,7 +22,7 @@ final class CatalogueRepairTest extends CatalogueTestBase {
         for (int n = 0; n < 30; n++) append("stream-%02d".formatted(n), n);
         List<String> before = list(StreamNameRange.ALL, 100);
         for (int id = 0; id < OPTIONS.partitioning().partitionCount(); id++) {
-            store.engine().reportDamage(id, "read badly");
+            store.engine().reportCorruption(id, "read badly");
         }
         close();
         for (String name : disk.list(DIRECTORY)) disk.delete(DIRECTORY + "/" + name);
@@ -37,7 +37,7 @@ final class CatalogueRepairTest extends CatalogueTestBase {
         StoreFiles files = StoreFiles.open(disk);
         RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), Optional.empty(), _ -> {});
         assertThat(plan.segments()).isEmpty();
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 files, plan, Instant.EPOCH, RestoreSettings.DEFAULT, BackupListener.NONE);
         open();
         settle();

@@ -51,7 +51,7 @@ final class InterruptedRepairTest {
             others++;
             disk.awaitIndexes();
         }
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
         try (BackupTarget backups =
                 BackupTarget.openOrCreate(target, StoreMetadata.read(disk.disk()).storeId())) {
@@ -71,7 +71,7 @@ final class InterruptedRepairTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void partition_staysOfflineUntilTheRepairCompletes(boolean fromBackup) throws IOException {
-        byte[] damaged = disk.bytesOf(0);
+        byte[] corrupted = disk.bytesOf(0);
         RepairPlan plan =
                 RepairPlanner.plan(
                         StoreFiles.open(disk.disk()),
@@ -83,7 +83,7 @@ final class InterruptedRepairTest {
         for (int operations = 0; killed; operations++) {
             MemoryDevice attempt = disk.disk().copy();
             killed = isKilledAfter(operations, attempt, plan);
-            boolean isReplaced = !Arrays.equals(bytesOf(attempt), damaged);
+            boolean isReplaced = !Arrays.equals(bytesOf(attempt), corrupted);
             outOfService += isReplaced && !serves(attempt, fromBackup) ? 1 : 0;
         }
         assertThat(outOfService).isPositive();
@@ -94,7 +94,7 @@ final class InterruptedRepairTest {
         FaultyDevice faulty = new FaultyDevice(attempt);
         faulty.faults().crashAfter(operations);
         try {
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     StoreFiles.open(faulty),
                     plan,
                     NOON,
@@ -116,8 +116,8 @@ final class InterruptedRepairTest {
         StoreOptions options = disk.options();
         try (EventStore store = EventStore.open(found.crash(new Random(1)), options)) {
             assertThat(payloads(store, 1, 0)).hasSize(others);
-            if (store.engine().bucket(0).damageOf(0) != null) {
-                assertThat(store.engine().bucket(0).damageOf(0))
+            if (store.engine().bucket(0).corruptionOf(0) != null) {
+                assertThat(store.engine().bucket(0).corruptionOf(0))
                         .contains("run the same repair command again");
                 return false;
             }

@@ -33,10 +33,10 @@ final class LongStreamIdRepairTest extends LongStreamIdFeatureTestBase {
     }
 
     private StoreMetadata restoredMeta(MemoryDevice target) throws IOException {
-        MemoryDevice damaged = disk.copy();
-        damaged.flipBits(StoreMetadata.PATH, 0, 1);
-        try (StoreFiles store = StoreMetadataPatcher.open(damaged, BackupTarget.open(target))) {
-            return store.meta();
+        MemoryDevice corrupted = disk.copy();
+        corrupted.flipBits(StoreMetadata.PATH, 0, 1);
+        try (StoreFiles store = StoreMetadataPatcher.open(corrupted, BackupTarget.open(target))) {
+            return store.metadata();
         }
     }
 }

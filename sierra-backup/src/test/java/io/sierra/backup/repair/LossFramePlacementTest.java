@@ -74,17 +74,17 @@ final class LossFramePlacementTest {
     }
 
     private void shutDown() throws IOException {
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
     }
 
     /** Corrupts the headers of frames, so that their partitions are unknown. */
-    private void damageEntries(int segment, int... numbers) throws IOException {
-        List<Frame> damaged = new ArrayList<>();
+    private void corruptEntries(int segment, int... numbers) throws IOException {
+        List<Frame> corrupted = new ArrayList<>();
         for (int number : numbers) {
-            damaged.add(disk.entry(segment, number));
+            corrupted.add(disk.entry(segment, number));
         }
-        for (Frame frame : damaged) {
+        for (Frame frame : corrupted) {
             disk.flip(segment, frame.start() + 20);
         }
     }
@@ -100,7 +100,7 @@ final class LossFramePlacementTest {
         assertThat(plan.problems()).isEmpty();
         assertThat(plan.lost()).isEmpty();
         List<String> report = new RepairReport(StoreFiles.open(disk.disk()), plan).lines();
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(disk.disk()),
                 plan,
                 NOON,
@@ -132,7 +132,7 @@ final class LossFramePlacementTest {
         append(1, "behind", "other");
         fillUpTo(2);
         shutDown();
-        damageEntries(0, 1, 3);
+        corruptEntries(0, 1, 3);
         repair();
 
         disk.start();
@@ -155,7 +155,7 @@ final class LossFramePlacementTest {
         append(1, "behind", "behind");
         fillUpTo(2);
         shutDown();
-        damageEntries(0, 1, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20);
+        corruptEntries(0, 1, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20);
         List<String> report = repair();
 
         disk.start();
@@ -185,8 +185,8 @@ final class LossFramePlacementTest {
         append(1, "behind", "one");
         fillUpTo(3);
         shutDown();
-        damageEntries(0, 0);
-        damageEntries(1, 1);
+        corruptEntries(0, 0);
+        corruptEntries(1, 1);
         disk.flip(1, disk.frames(1).getFirst().start() + 20);
         repair();
 
@@ -208,8 +208,8 @@ final class LossFramePlacementTest {
         append(1, "behind", "one");
         fillUpTo(3);
         shutDown();
-        damageEntries(0, 0);
-        damageEntries(1, 0, 2);
+        corruptEntries(0, 0);
+        corruptEntries(1, 0, 2);
         disk.flip(1, disk.frames(1).getFirst().start() + 20);
         disk.disk().delete("buckets/00000/segments/0000000001/stream.sidx");
         repair();
@@ -257,7 +257,7 @@ final class LossFramePlacementTest {
         }
         fillUpTo(3);
         shutDown();
-        damageEntries(0, IntStream.range(0, 20).toArray());
+        corruptEntries(0, IntStream.range(0, 20).toArray());
         // The checkpoints are the only record of the log's end.
         disk.flip(1, disk.frames(1).getFirst().start() + 20);
         disk.flip(2, disk.frames(2).getFirst().start() + 20);
@@ -282,7 +282,7 @@ final class LossFramePlacementTest {
         FaultyDevice faulty = new FaultyDevice(disk.disk());
         faulty.faults().failAt(Operation.CREATE, "0000000000/data.evts.repaired");
         assertThatThrownBy(() ->
-                        RepairExecutor.carryOut(
+                        RepairExecutor.execute(
                                 StoreFiles.open(faulty),
                                 plan,
                                 NOON,
@@ -299,7 +299,7 @@ final class LossFramePlacementTest {
         append(2, "lost, the last one", "two");
         fillUpTo(3);
         shutDown();
-        damageEntries(0, 0, 2);
+        corruptEntries(0, 0, 2);
         List<String> report = repair();
 
         assertThat(report)
@@ -329,7 +329,7 @@ final class LossFramePlacementTest {
             String path = "buckets/00000/segments/0000000000/" + file;
             indexes.put(path, AtomicFile.read(disk.disk(), path));
         }
-        damageEntries(0, 2, 3);
+        corruptEntries(0, 2, 3);
         repair();
         for (Map.Entry<String, byte[]> index : indexes.entrySet()) {
             AtomicFile.write(disk.disk(), index.getKey(), index.getValue());
@@ -348,7 +348,7 @@ final class LossFramePlacementTest {
         append(1, "lost", "one");
         fillUpTo(2);
         shutDown();
-        damageEntries(0, 1);
+        corruptEntries(0, 1);
         disk.flip(1, disk.frames(1).getFirst().start() + 20); // the checkpoint recorded the loss
         List<String> report = repair();
 

@@ -87,7 +87,7 @@ final class MissingBucketRepairTest extends MissingBucketTestBase {
 
         StoreFiles store = StoreFiles.open(disk);
         RepairPlan plan = RepairPlanner.plan(store, Optional.empty(), Optional.of(NOON), _ -> {});
-        RepairExecutor.carryOut(store, plan, NOON, RestoreSettings.DEFAULT, BackupListener.NONE);
+        RepairExecutor.execute(store, plan, NOON, RestoreSettings.DEFAULT, BackupListener.NONE);
 
         assertContinuesAfterLoss(disk, List.of());
     }
@@ -138,7 +138,7 @@ final class MissingBucketRepairTest extends MissingBucketTestBase {
 
     private RepairPlan repair(MemoryDevice device, boolean acceptsLoss) throws IOException {
         RepairPlan plan = plan(device, acceptsLoss);
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(device), plan, NOON, RestoreSettings.DEFAULT, BackupListener.NONE);
         return plan;
     }

@@ -39,15 +39,15 @@ final class MultiPartIndexRepairTest extends MultiPartSegmentIndexTestBase {
 
         for (int starts = 0; starts < 2; starts++) {
             start();
-            assertThat(store.engine().bucket(0).damageOf(0)).isNotNull();
-            assertThat(store.engine().bucket(0).damageOf(1)).isNotNull();
+            assertThat(store.engine().bucket(0).corruptionOf(0)).isNotNull();
+            assertThat(store.engine().bucket(0).corruptionOf(1)).isNotNull();
             kill();
         }
         assertThat(CheckFindingRecorder.ofVerify(disk).findings).isNotEmpty();
 
         acceptLoss();
         start();
-        assertThat(store.engine().bucket(0).damageOf(0)).isNull();
+        assertThat(store.engine().bucket(0).corruptionOf(0)).isNull();
         assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
     }
 
@@ -69,18 +69,18 @@ final class MultiPartIndexRepairTest extends MultiPartSegmentIndexTestBase {
         start();
         appendAndSettle(6_001);
         kill();
-        int damaged = offsetOf("event 3100");
-        disk.flipBits(TestStore.dataFile(0), damaged, 1);
+        int corrupted = offsetOf("event 3100");
+        disk.flipBits(TestStore.dataFile(0), corrupted, 1);
         disk.flipBits(FIRST_SEGMENT + "/part-1.stream.sidx", 70_000, 1);
         start();
         assertThatThrownBy(this::check).isInstanceOfAny(IOException.class, AssertionError.class);
         assertThat(status().rebuilds()).isEqualTo(1);
         kill();
-        disk.flipBits(TestStore.dataFile(0), damaged, 1);
+        disk.flipBits(TestStore.dataFile(0), corrupted, 1);
 
         StoreFiles files = StoreFiles.open(disk);
         RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), Optional.empty(), _ -> {});
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 files, plan, Instant.EPOCH, RestoreSettings.DEFAULT, BackupListener.NONE);
         start();
         check();
@@ -119,6 +119,6 @@ final class MultiPartIndexRepairTest extends MultiPartSegmentIndexTestBase {
         StoreFiles files = StoreFiles.open(disk);
         Instant now = Instant.ofEpochSecond(1);
         RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), Optional.of(now), _ -> {});
-        RepairExecutor.carryOut(files, plan, now, RestoreSettings.DEFAULT, BackupListener.NONE);
+        RepairExecutor.execute(files, plan, now, RestoreSettings.DEFAULT, BackupListener.NONE);
     }
 }

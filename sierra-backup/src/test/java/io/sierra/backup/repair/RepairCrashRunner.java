@@ -30,26 +30,26 @@ public final class RepairCrashRunner {
      * @param fullStride the system tier runs one in this many points
      */
     public static void carryOut(
-            MemoryDevice damaged,
+            MemoryDevice corrupted,
             StoreMetadata meta,
             RepairPlan plan,
             Instant at,
             int fullStride,
             CrashCheck aftermath)
             throws IOException {
-        FaultyDevice whole = new FaultyDevice(damaged.copy());
-        RepairExecutor.carryOut(
+        FaultyDevice whole = new FaultyDevice(corrupted.copy());
+        RepairExecutor.execute(
                 StoreFiles.of(whole, meta), plan, at, RestoreSettings.DEFAULT, BackupListener.NONE);
         int end = Math.toIntExact(whole.faults().count());
         int[] points = whole.faults().crashPoints();
         int stride = TestScale.choose(Math.clamp(points.length / 6, 1, 13), fullStride, 1);
         for (int i = (points.length - 1) % stride; i < points.length; i += stride) {
             int operations = points[i];
-            MemoryDevice attempt = damaged.copy();
+            MemoryDevice attempt = corrupted.copy();
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);
             try {
-                RepairExecutor.carryOut(
+                RepairExecutor.execute(
                         StoreFiles.of(faulty, meta),
                         plan,
                         at,

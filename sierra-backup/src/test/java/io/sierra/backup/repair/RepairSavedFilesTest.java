@@ -84,19 +84,19 @@ final class RepairSavedFilesTest {
 
     @Test
     void repair_savesReplacedFilesFirst_andClearsTheCorruptionRecordLast() throws IOException {
-        disk.store().engine().reportDamage(0, "lost");
+        disk.store().engine().reportCorruption(0, "lost");
         disk.shutDown();
         byte[] whole = disk.bytesOf(0);
         disk.flip(0, disk.entry(0, 1).end() - 20);
-        byte[] damaged = disk.bytesOf(0);
+        byte[] corrupted = disk.bytesOf(0);
         byte[] notes = AtomicFile.read(disk.disk(), NOTES);
 
         repair((found, operations) -> {
             byte[] segment = AtomicFile.read(found, TestStore.dataFile(0));
-            assertThat(segment).as("segment 0 after %d", operations).isIn(whole, damaged);
+            assertThat(segment).as("segment 0 after %d", operations).isIn(whole, corrupted);
             boolean isRepaired = Arrays.equals(segment, whole);
             if (isRepaired) {
-                assertKept(found, TestStore.dataFile(0), damaged, operations);
+                assertKept(found, TestStore.dataFile(0), corrupted, operations);
             }
             if (!found.exists(NOTES)) {
                 assertThat(isRepaired).as("forgotten after %d", operations).isTrue();
@@ -110,13 +110,13 @@ final class RepairSavedFilesTest {
         disk.shutDown();
         byte[] whole = AtomicFile.read(disk.disk(), META);
         disk.disk().flipBits(META, 0, 1);
-        byte[] damaged = AtomicFile.read(disk.disk(), META);
+        byte[] corrupted = AtomicFile.read(disk.disk(), META);
 
         repair((found, operations) -> {
             byte[] bytes = AtomicFile.read(found, META);
-            assertThat(bytes).as("meta.json after %d", operations).isIn(whole, damaged);
+            assertThat(bytes).as("meta.json after %d", operations).isIn(whole, corrupted);
             if (Arrays.equals(bytes, whole)) {
-                assertKept(found, META, damaged, operations);
+                assertKept(found, META, corrupted, operations);
             }
         });
     }

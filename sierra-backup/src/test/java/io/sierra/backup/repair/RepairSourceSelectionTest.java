@@ -39,7 +39,7 @@ final class RepairSourceSelectionTest {
     }
 
     private static void stop(TestStore store) throws IOException {
-        store.bucket().noteDurableEnd();
+        store.bucket().writeDurableEndMarker();
         store.shutDown();
     }
 
@@ -56,7 +56,7 @@ final class RepairSourceSelectionTest {
             throws IOException {
         RepairPlan plan =
                 RepairPlanner.plan(StoreFiles.open(disk.disk()), backups, acceptLossAt, _ -> {});
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(disk.disk()),
                 plan,
                 NOON,
@@ -110,7 +110,7 @@ final class RepairSourceSelectionTest {
     void corruptionOverlappingAnAcceptedLoss_restoresOnlyTheRest(int lostLength)
             throws IOException {
         append("a", "x".repeat(lostLength));
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         append("lost", "d", "e");
         stopAndBackUp(disk);
         Frame next = disk.entry(0, 3);

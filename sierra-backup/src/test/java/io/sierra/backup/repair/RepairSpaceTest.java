@@ -70,7 +70,7 @@ final class RepairSpaceTest {
                                                 DeletionFixture.KEPT, "x".repeat(50_000))));
             }
             try (BackupTarget backups =
-                    BackupTarget.openOrCreate(target, store.store.engine().meta().storeId())) {
+                    BackupTarget.openOrCreate(target, store.store.engine().metadata().storeId())) {
                 UncheckedBackup.make(
                         StoreFiles.open(disk), backups, BackupListener.NONE, Instant::now);
             }
@@ -91,7 +91,7 @@ final class RepairSpaceTest {
             StoreFiles files = StoreFiles.open(device);
             RepairPlan plan =
                     RepairPlanner.plan(files, Optional.of(backups), Optional.empty(), _ -> {});
-            RepairExecutor.carryOut(files, plan, Instant.EPOCH, settings, BackupListener.NONE);
+            RepairExecutor.execute(files, plan, Instant.EPOCH, settings, BackupListener.NONE);
         }
     }
 
@@ -136,13 +136,13 @@ final class RepairSpaceTest {
 
     @Test
     void compressedStore_isCompressedAgain() throws IOException {
-        StoreMetadata.read(disk).withAlso(FormatFeatures.COMPRESSED).write(disk);
+        StoreMetadata.read(disk).withAddedFeature(FormatFeatures.COMPRESSED).write(disk);
 
         repair(disk, withColdStorage(SegmentCodec.ZSTD, /* isDrill= */ false));
 
         for (int number = 0; number < LOST_SEGMENTS; number++) {
             try (DeviceFile file = disk.openForReading(TestStore.dataFile(number))) {
-                assertThat(file.compression()).isNotNull();
+                assertThat(file.compressedSegment()).isNotNull();
             }
         }
         assertThat(stateOf(disk)).isEqualTo(expected);

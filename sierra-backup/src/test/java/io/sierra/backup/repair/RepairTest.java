@@ -91,7 +91,7 @@ public final class RepairTest {
     }
 
     private void append(int partitionId, String payload) {
-        if (disk.bucket().damageOf(partitionId) == null) {
+        if (disk.bucket().corruptionOf(partitionId) == null) {
             disk.append(partitionId, payload);
         }
         disk.awaitIndexes();
@@ -128,7 +128,7 @@ public final class RepairTest {
     private RepairPlan repair(Device device) throws IOException {
         RepairPlan plan = plan(device);
         if (!plan.isEmpty()) {
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     StoreFiles.open(device),
                     plan,
                     NOON,
@@ -158,7 +158,7 @@ public final class RepairTest {
     private void assertServesNoHole(MemoryDevice device) throws IOException {
         try (EventStore store = EventStore.open(device, OPTIONS)) {
             for (int id = 0; id < PARTITIONS; id++) {
-                if (store.engine().bucket(0).damageOf(id) == null) {
+                if (store.engine().bucket(0).corruptionOf(id) == null) {
                     assertThat(TestStore.payloads(store, id)).isEqualTo(expected.get(id));
                 }
             }
@@ -166,7 +166,7 @@ public final class RepairTest {
     }
 
     private void corrupt(CorruptionKind corruption) throws IOException {
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         expected = payloads(disk);
         disk.shutDown();
         corruption.applyTo(disk);
@@ -181,7 +181,7 @@ public final class RepairTest {
         fillIfAnythingServes(segments + 2);
         List<List<String>> grown = new ArrayList<>(expected);
         for (int id = 0; id < PARTITIONS; id++) {
-            if (disk.bucket().damageOf(id) == null) {
+            if (disk.bucket().corruptionOf(id) == null) {
                 grown.set(id, disk.payloads(id));
             }
         }
@@ -191,7 +191,7 @@ public final class RepairTest {
 
     private void fillIfAnythingServes(int segments) {
         for (int id = 0; id < PARTITIONS; id++) {
-            while (disk.bucket().damageOf(id) == null
+            while (disk.bucket().corruptionOf(id) == null
                     && disk.bucket().status().segments() < segments) {
                 append(id, "y".repeat(9_000));
             }
@@ -316,15 +316,15 @@ public final class RepairTest {
         BackupListener progress =
                 new BackupListener() {
                     @Override
-                    public void read(long lengthBytes) {
+                    public void onBytesRead(long lengthBytes) {
                         done.add(lengthBytes);
                     }
                 };
-        RepairExecutor.carryOut(files, plan, NOON, RestoreSettings.DEFAULT, progress);
+        RepairExecutor.execute(files, plan, NOON, RestoreSettings.DEFAULT, progress);
 
-        long damagedSegment = disk.bytesOf(1).length;
+        long corruptSegment = disk.bytesOf(1).length;
         long segmentWithABadIndex = disk.bytesOf(0).length;
-        assertThat(planned).isEqualTo(2 * damagedSegment + segmentWithABadIndex);
+        assertThat(planned).isEqualTo(2 * corruptSegment + segmentWithABadIndex);
         assertThat(done.stream().mapToLong(bytes -> bytes).sum()).isEqualTo(planned);
     }
 
@@ -332,10 +332,10 @@ public final class RepairTest {
     void repair_keepsTheReplacedFilesAndWritesAReport() throws IOException {
         backUp();
         corrupt(CorruptionKind.BODY);
-        byte[] damaged = disk.bytesOf(1);
+        byte[] corrupted = disk.bytesOf(1);
         StoreFiles files = StoreFiles.open(disk.disk());
         String side =
-                RepairExecutor.carryOut(
+                RepairExecutor.execute(
                         files,
                         plan(disk.disk()),
                         NOON,
@@ -344,7 +344,7 @@ public final class RepairTest {
 
         assertThat(side).isEqualTo("repair-2026-11-21T12-00-00.000Z");
         String data = side + "/buckets/00000/segments/0000000001/data.evts";
-        assertThat(AtomicFile.read(disk.disk(), data)).isEqualTo(damaged);
+        assertThat(AtomicFile.read(disk.disk(), data)).isEqualTo(corrupted);
         assertThat(text(side + "/report.txt"))
                 .contains("restored: memory:/buckets/00000/segments/0000000001/data.evts, offsets")
                 .contains("  partition ", "(1 event)", "nothing is lost");
@@ -416,7 +416,7 @@ public final class RepairTest {
 
     /** Backs up a copy of the store in which the same loss has been accepted. */
     private void backUpACopyWithAnAcceptedLoss(CorruptionKind corruption) throws IOException {
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.shutDown();
         MemoryDevice whole = disk.disk().copy();
         corruption.applyTo(disk);
@@ -424,7 +424,7 @@ public final class RepairTest {
                 RepairPlanner.plan(
                         StoreFiles.open(disk.disk()), Optional.empty(), Optional.of(NOON), _ -> {});
         assertThat(plan.accepted()).isNotEmpty();
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(disk.disk()),
                 plan,
                 NOON,
@@ -512,7 +512,7 @@ public final class RepairTest {
                         StoreFiles.open(disk.disk()), backups, Optional.of(NOON), _ -> {});
         assertThat(plan.lost()).isEmpty();
         assertThat(linesOf(plan)).contains("nothing else is lost");
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(disk.disk()),
                 plan,
                 NOON,
@@ -618,8 +618,8 @@ public final class RepairTest {
         assertThat(events).isPositive();
         assertThat(
                         StoreFiles.open(disk.disk())
-                                .header(StoreFiles.open(disk.disk()).segment(0, 1))
-                                .isOfAcceptedLoss())
+                                .header(StoreFiles.open(disk.disk()).segmentId(0, 1))
+                                .hasAcceptedLoss())
                 .isTrue();
     }
 
@@ -638,7 +638,7 @@ public final class RepairTest {
                         .orElseThrow();
         try (EventStore store = EventStore.open(fork, OPTIONS)) {
             appendThree(store, "away");
-            store.engine().bucket(0).noteDurableEnd();
+            store.engine().bucket(0).writeDurableEndMarker();
         }
         fork.flipBits(TestStore.dataFile(SEGMENTS - 1), offset + 120, 1);
         RepairPlan plan = plan(fork);
@@ -696,7 +696,7 @@ public final class RepairTest {
         full.faults().setUsableBytes(100_000);
 
         assertThatThrownBy(() ->
-                        RepairExecutor.carryOut(
+                        RepairExecutor.execute(
                                 StoreFiles.open(full),
                                 plan,
                                 NOON,
@@ -729,7 +729,7 @@ public final class RepairTest {
         RepairPlan plan =
                 RepairPlanner.plan(
                         StoreFiles.open(disk.disk()), Optional.empty(), Optional.empty(), _ -> {});
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(disk.disk()),
                 plan,
                 NOON,
@@ -743,16 +743,16 @@ public final class RepairTest {
     /** A server may have mistaken another file system error for a bad sector. */
     @Test
     void falseCorruptionReport_isClearedByRepair() throws IOException {
-        disk.store().engine().reportDamage(1, "not of whole blocks");
+        disk.store().engine().reportCorruption(1, "not of whole blocks");
         fillIfAnythingServes(SEGMENTS + 2); // new checkpoints record the corruption too
-        disk.bucket().noteDurableEnd();
+        disk.bucket().writeDurableEndMarker();
         disk.restart();
         disk.assertOffline(1);
         disk.shutDown();
         RepairPlan plan =
                 RepairPlanner.plan(
                         StoreFiles.open(disk.disk()), Optional.empty(), Optional.empty(), _ -> {});
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 StoreFiles.open(disk.disk()),
                 plan,
                 NOON,

@@ -117,14 +117,14 @@ final class ReplicaCheckpointRepairTest {
     }
 
     private static void roll(MemoryDevice disk, String rolls) throws IOException {
-        OfflineIndexFileManager.deleteParts(
+        OfflineIndexFileManager.deletePartIndexes(
                 disk, SegmentId.bucketDirectory(0)); // startup reads every frame
         try (EventStore store = TestStores.openReplica(disk, OPTIONS)) {
             ReplicaHistory.play(store.engine().bucket(0), rolls);
         }
         StoreFiles files = StoreFiles.of(disk, StoreMetadata.read(disk));
-        assertThat(files.checkpoint(files.segment(0, rolls.length())).orElseThrow())
-                .anyMatch(position -> position.partitionId() == 0 && position.damaged());
+        assertThat(files.checkpoint(files.segmentId(0, rolls.length())).orElseThrow())
+                .anyMatch(position -> position.partitionId() == 0 && position.corrupted());
     }
 
     private static void assertStaysOffline(MemoryDevice disk, RepairPlan plan) throws IOException {

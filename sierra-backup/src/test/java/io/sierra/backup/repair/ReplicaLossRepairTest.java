@@ -46,7 +46,7 @@ final class ReplicaLossRepairTest {
         assertThat(plan.problems()).as(mask).isEmpty();
         assertThat(plan.lost()).as(mask).isEmpty();
         var _ =
-                RepairExecutor.carryOut(
+                RepairExecutor.execute(
                         files, plan, NOW, RestoreSettings.DEFAULT, BackupListener.NONE);
         assertThat(RepairTest.verify(disk)).as(mask).isEmpty();
         FrameScanner scanner = new FrameScanner(disk);
@@ -142,7 +142,7 @@ final class ReplicaLossRepairTest {
         try (EventStore store = TestStores.openReplica(disk, DeletionFixture.OPTIONS)) {
             IntactEventFinder survey = new IntactEventFinder(store.engine().buckets());
             for (int segmentsRead = 0; ; segmentsRead++) {
-                Map<Integer, SequenceSet> gaps = survey.findGaps();
+                Map<Integer, SequenceSet> gaps = survey.findLostSequences();
                 if (gaps != null) {
                     return new GapSearch(segmentsRead, gaps);
                 }
@@ -180,7 +180,7 @@ final class ReplicaLossRepairTest {
     void hiddenReplacement_isReportedAsReadable_evenWithARebuiltIndex() throws IOException {
         MemoryDevice disk = replicaAfter("a.xb3h.|");
         hideBetween(disk, 1, 4);
-        OfflineIndexFileManager.forgetEvents(disk, SegmentId.bucketDirectory(0), 0);
+        OfflineIndexFileManager.deleteEventIdIndex(disk, SegmentId.bucketDirectory(0), 0);
         TestStores.openReplica(disk, OPTIONS).close();
         StoreFiles files = StoreFiles.of(disk, StoreMetadata.read(disk));
         RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), Optional.of(NOW), _ -> {});

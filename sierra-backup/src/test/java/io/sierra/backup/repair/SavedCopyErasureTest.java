@@ -34,12 +34,12 @@ final class SavedCopyErasureTest extends EventErasureTestBase {
         try (EventStore store = open(disk)) {
             append(store, 0, 30);
         }
-        damageFrameWith(SECRET + 3, /* isInHeader= */ true);
+        corruptFrameWith(SECRET + 3, /* isInHeader= */ true);
         try (StoreFiles files = StoreFiles.open(disk)) {
             RepairPlan plan =
                     RepairPlanner.plan(
                             files, Optional.empty(), Optional.of(Instant.EPOCH), _ -> {});
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     files, plan, Instant.EPOCH, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         assertThat(DiskContentSearcher.in(disk, SECRET + 3)).containsExactly(SAVED_SEGMENT);

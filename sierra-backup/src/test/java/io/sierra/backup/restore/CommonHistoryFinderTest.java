@@ -33,7 +33,7 @@ final class CommonHistoryFinderTest {
         EventStore.open(disk, OPTIONS).close();
         BucketDirectorySwap.deleteTree(disk, "buckets");
         StoreFiles files = StoreFiles.open(disk);
-        RepairExecutor.carryOut(
+        RepairExecutor.execute(
                 files,
                 RepairPlanner.plan(files, Optional.empty(), Optional.of(NOON), _ -> {}),
                 NOON,

@@ -65,7 +65,7 @@ public final class DirectRestore {
                 BackupListener.NONE,
                 PostBackupDeletionPolicy.ALL,
                 Instant.EPOCH,
-                RestoreSettings.DEFAULT.keepingSequences());
+                RestoreSettings.DEFAULT.withoutSequenceJumps());
     }
 
     private static RestoreResult restore(
@@ -111,9 +111,9 @@ public final class DirectRestore {
 
     private static void report(RestoreProblem problem, BackupListener listener) {
         if (problem instanceof RestoreProblem.UnreadableTombstones(String reason)) {
-            listener.damaged(reason);
+            listener.onCorruption(reason);
         } else if (problem instanceof RestoreProblem.UnknownEarlyEnds ends) {
-            listener.incomplete(ends.reason());
+            listener.onIncomplete(ends.reason());
         }
     }
 }

@@ -40,7 +40,7 @@ final class IdlePartitionTakeoverTest {
     private static final int IDLE = 1;
     private static final StoreOptions OPTIONS = TestOptions.smallSegments(PARTITIONS, 1);
     private static final StoreMetadata META =
-            StoreMetadata.ofEvents(
+            StoreMetadata.forLogicalCopy(
                     new UUID(0x7000, Long.MIN_VALUE),
                     PARTITIONS,
                     1,
@@ -71,7 +71,7 @@ final class IdlePartitionTakeoverTest {
         }
 
         try (BackupTarget target = location.open()) {
-            assertThat(target.newestBase().segments().getFirst().file())
+            assertThat(target.newestBaseManifest().segments().getFirst().file())
                     .isEqualTo(segments.getFirst());
         }
         assertThat(segments.subList(0, segments.size() - 1))
@@ -94,7 +94,7 @@ final class IdlePartitionTakeoverTest {
         EventBackup.Source source =
                 new ExpiryBackupRestoreTest.ServerSource(store) {
                     @Override
-                    public EventBackup.Cut cutAgain() {
+                    public EventBackup.Cut takeNewCut() {
                         long[] ends = store.engine().reader().watermarks(store.partitioning());
                         return new EventBackup.Cut(
                                 Set.of(),
@@ -103,7 +103,7 @@ final class IdlePartitionTakeoverTest {
                     }
 
                     @Override
-                    public Optional<RestoreOrigin.Chain> origin() {
+                    public Optional<RestoreOrigin.Chain> restoreOrigin() {
                         return origin;
                     }
                 };
@@ -115,7 +115,7 @@ final class IdlePartitionTakeoverTest {
                         /* skipsChecksums= */ false);
         now = now.plusSeconds(60);
         new ContinuousBackup(location, options, () -> now, _ -> {})
-                .advance(META, history, source, BackupListener.NONE);
+                .backUpNewEvents(META, history, source, BackupListener.NONE);
     }
 
     private static MemoryDevice restore(BackupTargetLocation location) throws IOException {

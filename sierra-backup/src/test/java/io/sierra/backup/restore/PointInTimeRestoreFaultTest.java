@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @SystemTest
 final class PointInTimeRestoreFaultTest {
     private static final StoreMetadata STORE =
-            StoreMetadata.ofEvents(
+            StoreMetadata.forLogicalCopy(
                     new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
 
     private Instant now = Instant.parse("2027-01-05T09:00:00Z");
@@ -72,7 +72,7 @@ final class PointInTimeRestoreFaultTest {
             EventBackup.Source source =
                     new ExpiryBackupRestoreTest.ServerSource(store.store) {
                         @Override
-                        public EventBackup.Cut cutAgain() {
+                        public EventBackup.Cut takeNewCut() {
                             return new EventBackup.Cut(
                                     Set.of(), List.of(store.end()), /* isOfOneInstant= */ true);
                         }
@@ -82,8 +82,8 @@ final class PointInTimeRestoreFaultTest {
                 store.fill(1);
                 store.erase(KEPT, step);
                 store.trim(TRIMMED, store.head(TRIMMED) + 1);
-                backup.advance(STORE, STORE.storeId(), source, BackupListener.NONE);
-                backup.maintain(Runnable::run, BackupListener.NONE);
+                backup.backUpNewEvents(STORE, STORE.storeId(), source, BackupListener.NONE);
+                backup.runMaintenance(Runnable::run, BackupListener.NONE);
                 time = step == 4 ? now.plusSeconds(1) : time;
                 now = now.plus(Duration.ofHours(13));
             }
@@ -99,7 +99,7 @@ final class PointInTimeRestoreFaultTest {
         BackupListener listener =
                 new BackupListener() {
                     @Override
-                    public void damaged(String problem) {
+                    public void onCorruption(String problem) {
                         corruption.add(problem);
                     }
                 };
@@ -107,7 +107,7 @@ final class PointInTimeRestoreFaultTest {
         try (BackupTarget target = location.open()) {
             DirectRestore.restore(
                     target,
-                    new RecoveryPoints(target).startOf(Optional.of(time)),
+                    new RecoveryPoints(target).baseBackupFor(Optional.of(time)),
                     device,
                     listener,
                     PostBackupDeletionPolicy.ERASURES,

@@ -156,7 +156,7 @@ final class PromotionForecastTest {
         standby.restore(standby.disk, standby.settings, NEWEST);
 
         BulkWritePolicy rule = BulkWritePolicy.of(standby.disk, /* segmentSizeBytes= */ 0);
-        assertThat(standby.disk.usableBytes()).isGreaterThan(rule.floorBytes());
+        assertThat(standby.disk.usableBytes()).isGreaterThan(rule.minFreeBytes());
     }
 
     private boolean fits(long usableBytes) {

@@ -49,7 +49,7 @@ public final class RestoreFixture {
             BulkWritePolicy.RESERVED_BYTES + (1 << 20) + 4 * StoreOptions.MIN_SEGMENT_BYTES;
 
     private static final StoreMetadata STORE =
-            StoreMetadata.ofEvents(
+            StoreMetadata.forLogicalCopy(
                     new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
 
     /** Where the target has the events. */
@@ -121,14 +121,14 @@ public final class RestoreFixture {
         EventBackup.Source source =
                 new ExpiryBackupRestoreTest.ServerSource(store.store) {
                     @Override
-                    public EventBackup.Cut cutAgain() {
+                    public EventBackup.Cut takeNewCut() {
                         return new EventBackup.Cut(
                                 Set.of(), List.of(store.end()), /* isOfOneInstant= */ true);
                     }
                 };
         if (layout == Layout.SINGLE_BACKUP) {
             try (BackupTarget target = location.openOrCreate(STORE.storeId())) {
-                EventBackup.make(
+                EventBackup.create(
                         STORE,
                         new EventBackup.Cut(
                                 STORE.features(), List.of(store.end()), /* isOfOneInstant= */ true),
@@ -145,7 +145,7 @@ public final class RestoreFixture {
                             /* takesOver= */ hasNewOwner,
                             /* skipsChecksums= */ false);
             new ContinuousBackup(location, options, () -> now, _ -> {})
-                    .advance(
+                    .backUpNewEvents(
                             STORE,
                             hasNewOwner ? new UUID(1, 1) : STORE.storeId(),
                             source,
@@ -196,7 +196,10 @@ public final class RestoreFixture {
     void restoreThroughPublicApi(Device device) throws IOException {
         try (BackupTarget target = location.open()) {
             DirectRestore.restore(
-                    target, target.contents().readable().getFirst(), device, BackupListener.NONE);
+                    target,
+                    target.readContents().readable().getFirst(),
+                    device,
+                    BackupListener.NONE);
         }
     }
 

@@ -87,7 +87,7 @@ final class RestoreOfOlderBackupTest {
 
     private BackupManifest backUp() throws IOException {
         StoreFiles files = StoreFiles.of(disk, StoreMetadata.read(disk));
-        try (BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
+        try (BackupTarget open = BackupTarget.openOrCreate(target, files.metadata().storeId())) {
             return UncheckedBackup.make(files, open, BackupListener.NONE, () -> Instant.EPOCH)
                     .manifest();
         }
@@ -104,12 +104,12 @@ final class RestoreOfOlderBackupTest {
         BackupListener listener =
                 new BackupListener() {
                     @Override
-                    public void applied(String deletion) {
+                    public void onDeletionApplied(String deletion) {
                         applied.add(deletion);
                     }
 
                     @Override
-                    public void skipped(String deletion) {
+                    public void onDeletionSkipped(String deletion) {
                         skipped.add(deletion);
                     }
                 };
@@ -298,7 +298,7 @@ final class RestoreOfOlderBackupTest {
         BackupManifest monday = backUp();
         append(2);
         var trim =
-                ExpiryTombstoneFactory.trim(
+                ExpiryTombstoneFactory.createTrim(
                         store.store.engine().reader(),
                         0,
                         StreamId.of(STREAM),
@@ -308,7 +308,8 @@ final class RestoreOfOlderBackupTest {
                         null,
                         null);
         store.store.append(
-                Tombstone.keyOf(0), List.of(Objects.requireNonNull(trim).byAge().event()));
+                Tombstone.partitionKeyOf(0),
+                List.of(Objects.requireNonNull(trim).withAgeRetentionFlag().event()));
 
         restore(monday);
 
@@ -318,7 +319,7 @@ final class RestoreOfOlderBackupTest {
             List<TrimTombstoneMetadata> details = new ArrayList<>();
             opened.store.scanPartition(
                     0,
-                    monday.events(),
+                    monday.sequenceCount(),
                     Long.MAX_VALUE,
                     Long.MAX_VALUE,
                     event -> {
@@ -344,7 +345,7 @@ final class RestoreOfOlderBackupTest {
                 BackupTarget open = BackupTarget.open(target)) {
             RepairPlan plan =
                     RepairPlanner.plan(files, Optional.of(open), Optional.empty(), _ -> {});
-            RepairExecutor.carryOut(
+            RepairExecutor.execute(
                     files, plan, Instant.EPOCH, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
 
@@ -363,7 +364,7 @@ final class RestoreOfOlderBackupTest {
         disk.flipBits(TestStore.dataFile(0), offset, 1);
         BackupManifest manifest = backUp();
         disk.flipBits(TestStore.dataFile(0), offset, 1);
-        assertThat(manifest.damages()).isNotEmpty();
+        assertThat(manifest.corruptions()).isNotEmpty();
         store.erase("secret", 0);
         return manifest;
     }

@@ -39,26 +39,26 @@ final class RestoreOfReplicaTest {
     private final MemoryDevice target = new MemoryDevice();
 
     private static void stage(BucketStore bucket, PartitionKey key, NewEvent event, long term) {
-        assertThat(bucket.stage(key, List.of(event), term, 0))
+        assertThat(bucket.stageAppend(key, List.of(event), term, 0))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
     private static void sync(BucketStore bucket) throws IOException {
         bucket.write();
         bucket.sync();
-        bucket.drainStaged((_, _) -> {});
+        bucket.drainStagedLogEnds((_, _) -> {});
     }
 
     private static void commit(BucketStore bucket) throws IOException {
         sync(bucket);
-        bucket.confirm(0, bucket.lastLogIndex(0));
+        bucket.commit(0, bucket.lastLogIndex(0));
         bucket.endBatch();
     }
 
     private BackupManifest backUp() throws IOException {
         StoreFiles files = StoreFiles.of(disk, StoreMetadata.read(disk));
-        try (BackupTarget open = BackupTarget.openOrCreate(target, files.meta().storeId())) {
-            return Backup.make(files, open, BackupListener.NONE, () -> Instant.EPOCH).manifest();
+        try (BackupTarget open = BackupTarget.openOrCreate(target, files.metadata().storeId())) {
+            return Backup.create(files, open, BackupListener.NONE, () -> Instant.EPOCH).manifest();
         }
     }
 
@@ -73,14 +73,14 @@ final class RestoreOfReplicaTest {
             BucketStore leader = other.engine().bucket(0);
             BucketStore replica = store.engine().bucket(0);
             List<EncodedEntry> entries = new ArrayList<>();
-            leader.onAppended(entries::add);
+            leader.setAppendListener(entries::add);
             stage(leader, KEY, TestEventFactory.event(STREAM, "contents"), 2);
             stage(leader, KEY, TestEventFactory.event("other", "next"), 3);
             assertThat(replica.replicatedLogs().append(entries.getFirst())).isTrue();
             commit(replica);
             monday = backUp();
             NewTombstone tombstone =
-                    NewTombstone.of(
+                    NewTombstone.createErasure(
                             store.engine().reader(),
                             0,
                             StreamId.of(STREAM),
@@ -90,10 +90,14 @@ final class RestoreOfReplicaTest {
                             0,
                             null,
                             null);
-            stage(replica, Tombstone.keyOf(0), Objects.requireNonNull(tombstone).event(), 2);
+            stage(
+                    replica,
+                    Tombstone.partitionKeyOf(0),
+                    Objects.requireNonNull(tombstone).event(),
+                    2);
             sync(replica);
             if (isSealed) {
-                replica.endSegmentSoon(0);
+                replica.requestSegmentRoll(0);
                 replica.runMaintenance();
                 assertThat(replica.status().segments()).isEqualTo(2);
             }

@@ -98,7 +98,7 @@ final class RestoreSpaceTest {
 
         for (int number = 0; number < SEGMENTS - 1; number++) {
             try (DeviceFile file = disk.openForReading(TestStore.dataFile(number))) {
-                assertThat(file.compression()).isNotNull();
+                assertThat(file.compressedSegment()).isNotNull();
             }
         }
         assertThat(StoreMetadata.read(disk).features()).contains(FormatFeatures.COMPRESSED);
@@ -153,7 +153,7 @@ final class RestoreSpaceTest {
                                 ArchiveOptions.OFF,
                                 InstantSource.system(),
                                 ArchiveGracePeriod.DEFAULT)) {
-            archiver.moveWhatIsDue();
+            archiver.archiveDueSegments();
             return archiver.status().problem();
         }
     }

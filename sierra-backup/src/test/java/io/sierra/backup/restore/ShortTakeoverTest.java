@@ -53,7 +53,7 @@ final class ShortTakeoverTest {
         standby.backupListener =
                 new BackupListener() {
                     @Override
-                    public void warning(String problem) {
+                    public void onWarning(String problem) {
                         reports.add(problem);
                     }
                 };

@@ -92,7 +92,7 @@ final class StandbyDataDirectoryTest {
         return new PathRemappingDevice(standby.disk, path -> path) {
             @Override
             public DeviceFile openUncachedForReading(String path) throws IOException {
-                verified.add(SegmentId.numberInText(path));
+                verified.add(SegmentId.findSegmentNumberIn(path));
                 return super.openUncachedForReading(path);
             }
         };
@@ -369,7 +369,7 @@ final class StandbyDataDirectoryTest {
 
         assertThat(downloaded).isEmpty();
         try (DeviceFile first = standby.disk.openForReading(TestStore.dataFile(0))) {
-            assertThat(first.compression()).isNotNull();
+            assertThat(first.compressedSegment()).isNotNull();
         }
         standby.requirePromoted(NEWEST);
     }

@@ -73,7 +73,7 @@ final class StandbyFixture implements AutoCloseable {
     private final BackupListener listener =
             new BackupListener() {
                 @Override
-                public void warning(String problem) {
+                public void onWarning(String problem) {
                     warnings.add(problem);
                 }
             };
@@ -87,7 +87,7 @@ final class StandbyFixture implements AutoCloseable {
     }
 
     private StandbyFixture(Path staging, UUID storeId) throws IOException {
-        meta = StoreMetadata.ofEvents(storeId, 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
+        meta = StoreMetadata.forLogicalCopy(storeId, 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
         location = BackupTargetLocation.ofBucket(bucket, staging);
         store.fill(1);
     }
@@ -181,17 +181,17 @@ final class StandbyFixture implements AutoCloseable {
                     }
 
                     @Override
-                    public Optional<RestoreOrigin.Chain> origin() {
+                    public Optional<RestoreOrigin.Chain> restoreOrigin() {
                         return origin;
                     }
 
                     @Override
-                    public Optional<UUID> lossId() {
+                    public Optional<UUID> lastAcceptedLossId() {
                         return lossId;
                     }
 
                     @Override
-                    public EventBackup.Cut cutAgain() {
+                    public EventBackup.Cut takeNewCut() {
                         return new EventBackup.Cut(
                                 Set.of(), List.of(store.end()), /* isOfOneInstant= */ true);
                     }
@@ -202,9 +202,9 @@ final class StandbyFixture implements AutoCloseable {
         ContinuousBackup backup = new ContinuousBackup(location, options, () -> now, _ -> {});
         do {
             now = now.plusSeconds(1);
-            backup.advance(meta, history, source, backupListener);
+            backup.backUpNewEvents(meta, history, source, backupListener);
             now = now.plusSeconds(1);
-        } while (!backup.maintain(Runnable::run, BackupListener.NONE));
+        } while (!backup.runMaintenance(Runnable::run, BackupListener.NONE));
         return now;
     }
 
@@ -224,7 +224,7 @@ final class StandbyFixture implements AutoCloseable {
         try (BackupTarget target = location.open()) {
             var request =
                     new Restore.Request(
-                            new RecoveryPoints(target).startIdOf(time),
+                            new RecoveryPoints(target).baseBackupIdFor(time),
                             time.orElse(Instant.ofEpochMilli(Long.MAX_VALUE)),
                             time.isPresent()
                                     ? PostBackupDeletionPolicy.ERASURES

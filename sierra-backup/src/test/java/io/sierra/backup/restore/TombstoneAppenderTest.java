@@ -34,7 +34,9 @@ final class TombstoneAppenderTest {
         try (EventStore store = EventStore.open(new MemoryDevice(), OPTIONS)) {
             for (String prefix : List.of("a", "b")) {
                 appender.append(
-                        store, 0, ExpiryTombstoneFactory.prefix(0, prefix, List.of(), 0, 0));
+                        store,
+                        0,
+                        ExpiryTombstoneFactory.createPrefixExpiry(0, prefix, List.of(), 0, 0));
             }
             appender.flush(store);
             return store.engine().reader().watermark(0);

@@ -7,6 +7,6 @@ public final class TombstoneLimit {
     private TombstoneLimit() {}
 
     public static void set(BackupTarget target, int tombstones) {
-        target.limitTombstonesTo(tombstones);
+        target.setMaxTombstones(tombstones);
     }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class DirectoryObjectStoreOwnershipTest extends FileOwnershipTestBase {
     @Test
     void filesElsewhere_getTheOwnerOfTheDataDirectory() throws IOException {
-        FileOwnership.useDataDirectory(data);
+        FileOwnership.setDataDirectory(data);
         try (DirectoryObjectStore target = new DirectoryObjectStore(root.resolve("target"))) {
             assertThat(target.create("log/1", new byte[1])).isTrue();
             target.put("segments/1", Files.createFile(root.resolve("source")));

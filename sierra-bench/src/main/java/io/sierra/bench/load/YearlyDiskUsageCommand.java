@@ -124,9 +124,9 @@ final class YearlyDiskUsageCommand implements Callable<Integer> {
         IntStream.range(0, ends.length)
                 .mapToObj(id ->
                         events.appendAsync(
-                                Tombstone.keyOf(id),
+                                Tombstone.partitionKeyOf(id),
                                 List.of(
-                                        ExpiryTombstoneFactory.prefix(
+                                        ExpiryTombstoneFactory.createPrefixExpiry(
                                                 id, EXPIRING, List.of(), firsts[id], ends[id]))))
                 .toList()
                 .forEach(append -> requireStored(append.join()));

@@ -160,7 +160,7 @@ class RestoredStoreTest {
     @Test
     void sealedStore_rejectsAppendsWithTheWayBack_andServesReads() throws Exception {
         Appended last = append("Kept");
-        var _ = server.node().changeRestoreState(state -> state.replacedAt(1));
+        var _ = server.node().changeRestoreState(state -> state.withReplacementTime(1));
 
         assertThatThrownBy(() -> append("New"))
                 .isInstanceOf(RefusedException.class)

@@ -1,8 +1,8 @@
 package io.sierra.cluster.clone;
 
+import io.sierra.storage.clone.CloneFileInfo;
 import io.sierra.storage.clone.ReceivedBucket;
 import io.sierra.storage.clone.Seed;
-import io.sierra.storage.clone.SnapshotFileInfo;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -52,23 +52,23 @@ final class BucketDownload implements AutoCloseable {
         this.verifier = new FileVerifier(bucket, executor);
         this.donor = listing.source().node();
 
-        List<SnapshotFileInfo> files = listing.files();
-        Set<SnapshotFileInfo> needed =
+        List<CloneFileInfo> files = listing.files();
+        Set<CloneFileInfo> needed =
                 new HashSet<>(seed.retainMatching(bucket.bucketId(), files, listing.checksums()));
         List<Integer> positions =
-                bucket.missingOf(files).stream()
+                bucket.indexesOfMissingFiles(files).stream()
                         .filter(position -> needed.contains(files.get(position)))
                         .toList();
         this.missing = new ArrayDeque<>(positions);
         this.pin = calls.ask(donor, new CloneRequest.Pin(listing.imageId(), positions));
-        Set<SnapshotFileInfo> kept = new HashSet<>(needed);
+        Set<CloneFileInfo> kept = new HashSet<>(needed);
         positions.forEach(position -> kept.remove(files.get(position)));
         bucket.retainOnly(kept);
         long seedBytes = seed.lengthBytesOf(bucket.bucketId());
         meter.onListing(
                 bucket.bucketId(),
-                seedBytes + SnapshotFileInfo.totalBytes(needed),
-                seedBytes + SnapshotFileInfo.totalBytes(kept));
+                seedBytes + CloneFileInfo.totalBytes(needed),
+                seedBytes + CloneFileInfo.totalBytes(kept));
     }
 
     /** Returns true once the attempt has ended, with or without a {@link #failure}. */
@@ -102,7 +102,7 @@ final class BucketDownload implements AutoCloseable {
     }
 
     private void beginFile(int position) throws IOException {
-        SnapshotFileInfo file = listing.files().get(position);
+        CloneFileInfo file = listing.files().get(position);
         if (file.isOpenSegment() && failure != null) {
             return; // the next listing has another version of this file
         }
@@ -136,7 +136,7 @@ final class BucketDownload implements AutoCloseable {
         }
     }
 
-    private void onCorrupt(SnapshotFileInfo file, String problem) throws IOException {
+    private void onCorrupt(CloneFileInfo file, String problem) throws IOException {
         bucket.delete(file.name());
         if (file.isIndex()) {
             LOG.warn(

@@ -36,9 +36,9 @@ public interface CloneClusterView {
 
     Member self() throws IOException;
 
-    Share share();
+    Share assignedShare();
 
-    Standing standing();
+    Standing replicaStatus();
 
     List<Peer> peers();
 

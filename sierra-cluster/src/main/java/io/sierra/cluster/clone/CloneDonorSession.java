@@ -5,12 +5,12 @@ import io.sierra.cluster.clone.CloneReply.Rejection;
 import io.sierra.cluster.partition.Member;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.clone.BucketFileSnapshot;
-import io.sierra.storage.clone.BucketSnapshotLister;
+import io.sierra.storage.clone.BucketFileLister;
+import io.sierra.storage.clone.BucketFileView;
+import io.sierra.storage.clone.CloneFileInfo;
 import io.sierra.storage.clone.CloneInstaller;
 import io.sierra.storage.clone.CloneSource;
 import io.sierra.storage.clone.RestoredSegmentChecksums;
-import io.sierra.storage.clone.SnapshotFileInfo;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.healing.HealingStatus;
 import io.sierra.storage.io.StorageUnavailableException;
@@ -41,7 +41,7 @@ final class CloneDonorSession implements AutoCloseable {
     private final CloneContext context;
     private final StoreEngine store;
     private final int receiver;
-    private @Nullable BucketFileSnapshot image;
+    private @Nullable BucketFileView image;
     private boolean hasLogged;
 
     /**
@@ -93,18 +93,18 @@ final class CloneDonorSession implements AutoCloseable {
         if (store.buckets().stream()
                 .allMatch(bucket ->
                         bucket.state() instanceof Bucket.Open(BucketStore open)
-                                && open.segments() == 1)) {
+                                && open.segmentCount() == 1)) {
             return new Rejection(Cause.TOO_SMALL, "the store has no sealed segment");
         }
         List<Long> bucketBytes = new ArrayList<>();
         for (Bucket bucket : store.buckets()) {
-            try (BucketFileSnapshot listed = newImage(bucket.bucketId())) {
+            try (BucketFileView listed = newImage(bucket.bucketId())) {
                 if (listed.files().size() > MAX_FILES) {
                     return new Rejection(
                             Cause.UNSUITABLE,
                             "a bucket has more than %d files".formatted(MAX_FILES));
                 }
-                bucketBytes.add(SnapshotFileInfo.totalBytes(listed.files()));
+                bucketBytes.add(CloneFileInfo.totalBytes(listed.files()));
             }
         }
         return new CloneReply.Offer(source(), bucketBytes);
@@ -116,7 +116,7 @@ final class CloneDonorSession implements AutoCloseable {
             // An empty node that is itself a receiver cannot be a donor. The founder of a cluster
             // is empty only for a moment, so the receiver should ask that node again.
             boolean isReceiver =
-                    context.cluster().standing() == CloneClusterView.Standing.INCOMPLETE;
+                    context.cluster().replicaStatus() == CloneClusterView.Standing.INCOMPLETE;
             return new Rejection(
                     isReceiver ? Cause.UNSUITABLE : Cause.UNAVAILABLE, "the node is empty");
         }
@@ -130,7 +130,7 @@ final class CloneDonorSession implements AutoCloseable {
             }
         }
         String reason = "the node is not a voter of every partition";
-        return switch (context.cluster().standing()) {
+        return switch (context.cluster().replicaStatus()) {
             case VOTER -> null;
             case UNCONFIRMED -> new Rejection(Cause.UNAVAILABLE, reason);
             case INCOMPLETE -> new Rejection(Cause.UNSUITABLE, reason);
@@ -151,7 +151,7 @@ final class CloneDonorSession implements AutoCloseable {
         if (rejection != null) {
             return rejection;
         }
-        BucketFileSnapshot listed = newImage(bucketId);
+        BucketFileView listed = newImage(bucketId);
         image = listed;
         rejection =
                 disqualification(); // again, because the listing may include a newly received loss
@@ -168,19 +168,22 @@ final class CloneDonorSession implements AutoCloseable {
                 listed.id(),
                 listed.files(),
                 store.features(),
-                CloneInstaller.clockStateOf(context.device()),
+                CloneInstaller.readClockState(context.device()),
                 RestoredSegmentChecksums.of(context.device(), bucketId, listed.files()));
     }
 
-    private BucketFileSnapshot newImage(int bucketId) throws IOException {
-        return new BucketSnapshotLister(store, context.device(), bucketId)
+    private BucketFileView newImage(int bucketId) throws IOException {
+        return new BucketFileLister(store, context.device(), bucketId)
                 .list(context.random().getAsLong());
     }
 
     private CloneSource source() throws IOException {
         Member self = context.cluster().self();
         return new CloneSource(
-                self.node(), self.incarnation(), store.meta().storeId(), store.buckets().size());
+                self.node(),
+                self.incarnation(),
+                store.metadata().storeId(),
+                store.buckets().size());
     }
 
     private CloneReply pin(CloneRequest.Pin request) throws IOException {
@@ -195,7 +198,7 @@ final class CloneDonorSession implements AutoCloseable {
         if (image == null || image.id() != request.imageId()) {
             return UNKNOWN_IMAGE;
         }
-        SnapshotFileInfo file = image.files().get(request.position());
+        CloneFileInfo file = image.files().get(request.position());
         int lengthBytes =
                 Math.clamp(file.lengthBytes() - request.fileOffset(), 0, CloneRequest.CHUNK_BYTES);
         try {
@@ -207,7 +210,7 @@ final class CloneDonorSession implements AutoCloseable {
             if (beginsSegment && image.hasAcceptedLoss(file)) {
                 return acceptedLoss();
             }
-            return new CloneReply.Chunk(beginsSegment ? image.dataEndOf(file) : 0, bytes);
+            return new CloneReply.Chunk(beginsSegment ? image.dataEndOffsetOf(file) : 0, bytes);
         } catch (StorageUnavailableException e) {
             throw e; // an outage of cold storage is not corruption
         } catch (IOException e) {
@@ -217,7 +220,7 @@ final class CloneDonorSession implements AutoCloseable {
 
     private CloneReply suspect(CloneRequest.ReportCorruption report) {
         store.healer()
-                .suspect(
+                .scheduleCheck(
                         Objects.checkIndex(report.bucketId(), store.buckets().size()),
                         report.segmentNumber());
         return new CloneReply.Done();

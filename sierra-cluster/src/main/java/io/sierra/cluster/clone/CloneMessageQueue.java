@@ -45,7 +45,7 @@ final class CloneMessageQueue {
         for (Letter letter = await(timeoutMillis); letter != null; letter = queue.poll()) {
             try {
                 if (!letter.equals(WAKE_UP)) {
-                    handler.onMessage(letter.node, letter.message.int64(), letter.message);
+                    handler.onMessage(letter.node, letter.message.readLong(), letter.message);
                 }
             } catch (IllegalArgumentException | BufferUnderflowException e) {
                 LOG.warn("cannot decode a message from node {}: {}", letter.node, e.toString());

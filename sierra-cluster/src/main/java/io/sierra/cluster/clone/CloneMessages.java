@@ -3,8 +3,8 @@ package io.sierra.cluster.clone;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.storage.clone.CloneFileInfo;
 import io.sierra.storage.clone.CloneSource;
-import io.sierra.storage.clone.SnapshotFileInfo;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -35,40 +35,44 @@ public final class CloneMessages {
 
     static byte[] encode(long number, CloneRequest request) {
         MessageWriter out =
-                new MessageWriter(2 * HEADER_BYTES).code(MessageKinds.CLONE_REQUEST).int64(number);
+                new MessageWriter(2 * HEADER_BYTES)
+                        .writeTypeCode(MessageKinds.CLONE_REQUEST)
+                        .writeLong(number);
         switch (request) {
-            case CloneRequest.Describe _ -> out.code(DESCRIBE);
-            case CloneRequest.ListBucket list -> out.code(LIST_BUCKET).number(list.bucketId());
+            case CloneRequest.Describe _ -> out.writeTypeCode(DESCRIBE);
+            case CloneRequest.ListBucket list ->
+                    out.writeTypeCode(LIST_BUCKET).writeVarLong(list.bucketId());
             case CloneRequest.Pin pin ->
-                    out.code(PIN)
-                            .int64(pin.imageId())
-                            .list(pin.positions(), position -> out.number(position));
+                    out.writeTypeCode(PIN)
+                            .writeLong(pin.imageId())
+                            .writeList(pin.positions(), position -> out.writeVarLong(position));
             case CloneRequest.Read read ->
-                    out.code(READ)
-                            .int64(read.imageId())
-                            .number(read.position())
-                            .number(read.fileOffset());
+                    out.writeTypeCode(READ)
+                            .writeLong(read.imageId())
+                            .writeVarLong(read.position())
+                            .writeVarLong(read.fileOffset());
             case CloneRequest.ReportCorruption report ->
-                    out.code(REPORT_CORRUPTION)
-                            .number(report.bucketId())
-                            .number(report.segmentNumber());
-            case CloneRequest.Release release -> out.code(RELEASE).int64(release.imageId());
+                    out.writeTypeCode(REPORT_CORRUPTION)
+                            .writeVarLong(report.bucketId())
+                            .writeVarLong(report.segmentNumber());
+            case CloneRequest.Release release ->
+                    out.writeTypeCode(RELEASE).writeLong(release.imageId());
         }
         return out.toBytes();
     }
 
     /** Decodes what follows the request's number. */
     static CloneRequest decodeRequest(MessageReader in) {
-        int code = in.code();
+        int code = in.readTypeCode();
         return switch (code) {
             case DESCRIBE -> new CloneRequest.Describe();
-            case LIST_BUCKET -> new CloneRequest.ListBucket(in.smallNumber());
-            case PIN -> new CloneRequest.Pin(in.int64(), in.list(in::smallNumber));
-            case READ -> new CloneRequest.Read(in.int64(), in.smallNumber(), in.number());
+            case LIST_BUCKET -> new CloneRequest.ListBucket(in.readVarInt());
+            case PIN -> new CloneRequest.Pin(in.readLong(), in.readList(in::readVarInt));
+            case READ -> new CloneRequest.Read(in.readLong(), in.readVarInt(), in.readVarLong());
             case REPORT_CORRUPTION ->
-                    new CloneRequest.ReportCorruption(in.smallNumber(), in.smallNumber());
-            case RELEASE -> new CloneRequest.Release(in.int64());
-            default -> throw MessageReader.unknown("clone request", code);
+                    new CloneRequest.ReportCorruption(in.readVarInt(), in.readVarInt());
+            case RELEASE -> new CloneRequest.Release(in.readLong());
+            default -> throw MessageReader.unknownCodeError("clone request", code);
         };
     }
 
@@ -76,85 +80,94 @@ public final class CloneMessages {
         int payloadBytes = reply instanceof CloneReply.Chunk chunk ? chunk.bytes().remaining() : 0;
         MessageWriter out =
                 new MessageWriter(HEADER_BYTES + payloadBytes)
-                        .code(MessageKinds.CLONE_REPLY)
-                        .int64(number);
+                        .writeTypeCode(MessageKinds.CLONE_REPLY)
+                        .writeLong(number);
         switch (reply) {
             case CloneReply.Offer offer -> {
-                writeSource(out.code(OFFER), offer.source());
-                out.list(offer.bucketBytes(), out::number);
+                writeSource(out.writeTypeCode(OFFER), offer.source());
+                out.writeList(offer.bucketBytes(), out::writeVarLong);
             }
             case CloneReply.Listing listing -> {
-                writeSource(out.code(LISTING), listing.source());
-                out.int64(listing.imageId());
-                out.list(listing.files(), file -> writeFile(out, file));
-                out.list(listing.features(), out::text);
-                out.text(listing.clockState());
-                out.list(
+                writeSource(out.writeTypeCode(LISTING), listing.source());
+                out.writeLong(listing.imageId());
+                out.writeList(listing.files(), file -> writeFile(out, file));
+                out.writeList(listing.features(), out::writeString);
+                out.writeString(listing.clockState());
+                out.writeList(
                         listing.checksums().entrySet(),
-                        checksum -> out.number(checksum.getKey()).text(checksum.getValue()));
+                        checksum ->
+                                out.writeVarLong(checksum.getKey())
+                                        .writeString(checksum.getValue()));
             }
             case CloneReply.Chunk chunk ->
-                    out.code(CHUNK)
-                            .int64(chunk.dataEnd())
-                            .room(payloadBytes)
+                    out.writeTypeCode(CHUNK)
+                            .writeLong(chunk.dataEnd())
+                            .ensureCapacity(payloadBytes)
                             .put(chunk.bytes().duplicate());
-            case CloneReply.Done _ -> out.code(DONE);
+            case CloneReply.Done _ -> out.writeTypeCode(DONE);
             case CloneReply.Rejection rejection ->
-                    out.code(REJECTION).text(rejection.cause().name()).text(rejection.reason());
+                    out.writeTypeCode(REJECTION)
+                            .writeString(rejection.cause().name())
+                            .writeString(rejection.reason());
         }
         return out.toBytes();
     }
 
     /** Decodes what follows the request's number. */
     static CloneReply decodeReply(MessageReader in) {
-        int code = in.code();
+        int code = in.readTypeCode();
         return switch (code) {
-            case OFFER -> new CloneReply.Offer(readSource(in), in.list(in::number));
+            case OFFER -> new CloneReply.Offer(readSource(in), in.readList(in::readVarLong));
             case LISTING ->
                     new CloneReply.Listing(
                             readSource(in),
-                            in.int64(),
-                            in.list(() -> readFile(in)),
-                            Set.copyOf(in.list(in::text)),
-                            in.text(),
+                            in.readLong(),
+                            in.readList(() -> readFile(in)),
+                            Set.copyOf(in.readList(in::readString)),
+                            in.readString(),
                             readChecksums(in));
-            case CHUNK -> new CloneReply.Chunk(in.int64(), in.rest());
+            case CHUNK -> new CloneReply.Chunk(in.readLong(), in.remainingBytes());
             case DONE -> new CloneReply.Done();
             case REJECTION ->
-                    new CloneReply.Rejection(CloneReply.Cause.valueOf(in.text()), in.text());
-            default -> throw MessageReader.unknown("clone reply", code);
+                    new CloneReply.Rejection(
+                            CloneReply.Cause.valueOf(in.readString()), in.readString());
+            default -> throw MessageReader.unknownCodeError("clone reply", code);
         };
     }
 
     private static Map<Integer, String> readChecksums(MessageReader in) {
         Map<Integer, String> checksums = new HashMap<>();
-        for (int left = in.count(); left > 0; left--) {
-            checksums.put(in.smallNumber(), in.text());
+        for (int left = in.readCount(); left > 0; left--) {
+            checksums.put(in.readVarInt(), in.readString());
         }
         return checksums;
     }
 
     private static void writeSource(MessageWriter out, CloneSource source) {
-        out.number(source.node())
-                .int64(source.incarnation())
-                .int64(source.storeId().getMostSignificantBits())
-                .int64(source.storeId().getLeastSignificantBits())
-                .number(source.bucketCount());
+        out.writeVarLong(source.node())
+                .writeLong(source.incarnation())
+                .writeLong(source.storeId().getMostSignificantBits())
+                .writeLong(source.storeId().getLeastSignificantBits())
+                .writeVarLong(source.bucketCount());
     }
 
     private static CloneSource readSource(MessageReader in) {
         return new CloneSource(
-                in.smallNumber(), in.int64(), new UUID(in.int64(), in.int64()), in.smallNumber());
+                in.readVarInt(),
+                in.readLong(),
+                new UUID(in.readLong(), in.readLong()),
+                in.readVarInt());
     }
 
-    private static void writeFile(MessageWriter out, SnapshotFileInfo file) {
-        out.text(file.name())
-                .int64(file.version())
-                .number(file.lengthBytes())
-                .code(file.isOpenSegment() ? 1 : 0);
+    private static void writeFile(MessageWriter out, CloneFileInfo file) {
+        out.writeString(file.name())
+                .writeLong(file.version())
+                .writeVarLong(file.lengthBytes())
+                .writeTypeCode(file.isOpenSegment() ? 1 : 0);
     }
 
-    private static SnapshotFileInfo readFile(MessageReader in) {
-        return new SnapshotFileInfo(in.text(), in.int64(), in.number(), in.code() == 1);
+    private static CloneFileInfo readFile(MessageReader in) {
+        return new CloneFileInfo(
+                in.readString(), in.readLong(), in.readVarLong(), in.readTypeCode() == 1);
     }
 }

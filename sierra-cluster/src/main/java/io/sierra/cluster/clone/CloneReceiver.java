@@ -140,7 +140,7 @@ final class CloneReceiver implements AutoCloseable {
      * sends entries to such a node.
      */
     private void review() {
-        CloneClusterView.Share share = context.cluster().share();
+        CloneClusterView.Share share = context.cluster().assignedShare();
         isAssigned = share == CloneClusterView.Share.ALL;
         if (!context.cluster().hasLeader()) {
             leaderlessMillis = context.now();

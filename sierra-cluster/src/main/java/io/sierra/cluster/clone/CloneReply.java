@@ -1,8 +1,8 @@
 package io.sierra.cluster.clone;
 
+import io.sierra.storage.clone.CloneFileInfo;
 import io.sierra.storage.clone.CloneSource;
 import io.sierra.storage.clone.RestoredSegmentChecksums;
-import io.sierra.storage.clone.SnapshotFileInfo;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ sealed interface CloneReply {
     record Listing(
             CloneSource source,
             long imageId,
-            List<SnapshotFileInfo> files,
+            List<CloneFileInfo> files,
             Set<String> features,
             String clockState,
             Map<Integer, String> checksums)

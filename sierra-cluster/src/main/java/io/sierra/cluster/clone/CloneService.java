@@ -42,7 +42,7 @@ public final class CloneService implements AutoCloseable {
         this.donor = new CloneDonor(context);
         CloneStagingDirectory directory = context.directory();
         boolean mayBegin = context.options().isEnabled() && !isMember;
-        if (context.store().isBlank() && (mayBegin || directory.exists())) {
+        if (context.store().hasNoEntriesOrVotes() && (mayBegin || directory.exists())) {
             directory.create();
             this.receiver = new CloneReceiver(context, completion::complete);
         } else {
@@ -59,7 +59,7 @@ public final class CloneService implements AutoCloseable {
     }
 
     /** Returns true if this node may have a donor's files, which compaction cannot reach. */
-    public boolean mayHoldFiles() {
+    public boolean mayHoldDonorFiles() {
         return receiver != null && receiver.mayHoldFiles();
     }
 
@@ -76,7 +76,7 @@ public final class CloneService implements AutoCloseable {
     /** Receives one of the {@link CloneMessages}. Never blocks. */
     public void onMessage(int node, byte[] message) {
         MessageReader in = new MessageReader(message);
-        if (in.code() == MessageKinds.CLONE_REQUEST) {
+        if (in.readTypeCode() == MessageKinds.CLONE_REQUEST) {
             requests.add(node, in);
         } else if (receiver != null && !receiver.isFinished()) {
             replies.add(node, in);
@@ -155,7 +155,7 @@ public final class CloneService implements AutoCloseable {
         Thread.ofPlatform()
                 .daemon()
                 .name(name)
-                .uncaughtExceptionHandler((_, bug) -> FailFastThreadGroup.onBug(bug))
+                .uncaughtExceptionHandler((_, bug) -> FailFastThreadGroup.logAndHalt(bug))
                 .start(task);
     }
 

@@ -79,7 +79,7 @@ final class DownloadProgressTracker {
      */
     void requireSpace() throws IOException {
         long usableBytes = context.device().usableBytes();
-        BulkWritePolicy rule = context.store().bulkWrites().rule();
+        BulkWritePolicy rule = context.store().diskSpaceGate().policy();
         if (rule.decide(usableBytes, remainingBytes(), /* canFreeSpace= */ true)
                 != BulkWritePolicy.Decision.WRITE) {
             throw new IOException(

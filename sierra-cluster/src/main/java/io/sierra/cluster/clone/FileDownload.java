@@ -1,7 +1,7 @@
 package io.sierra.cluster.clone;
 
+import io.sierra.storage.clone.CloneFileInfo;
 import io.sierra.storage.clone.ReceivedFileWriter;
-import io.sierra.storage.clone.SnapshotFileInfo;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class FileDownload implements AutoCloseable {
     static final int WINDOW_CHUNKS = 16;
 
-    private final SnapshotFileInfo file;
+    private final CloneFileInfo file;
     private final ReceivedFileWriter target;
     private final LongFunction<PendingRequests.Call> read;
     private final LongConsumer onWritten;
@@ -27,7 +27,7 @@ final class FileDownload implements AutoCloseable {
 
     /** Takes ownership of {@code target}. {@code read} requests the chunk at an offset. */
     FileDownload(
-            SnapshotFileInfo file,
+            CloneFileInfo file,
             ReceivedFileWriter target,
             LongFunction<PendingRequests.Call> read,
             LongConsumer onWritten) {
@@ -74,7 +74,7 @@ final class FileDownload implements AutoCloseable {
         onWritten.accept(expected);
     }
 
-    SnapshotFileInfo file() {
+    CloneFileInfo file() {
         return file;
     }
 

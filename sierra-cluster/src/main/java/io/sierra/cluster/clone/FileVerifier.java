@@ -1,7 +1,7 @@
 package io.sierra.cluster.clone;
 
+import io.sierra.storage.clone.CloneFileInfo;
 import io.sierra.storage.clone.ReceivedBucket;
-import io.sierra.storage.clone.SnapshotFileInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,9 +22,9 @@ final class FileVerifier implements AutoCloseable {
     private final Executor executor;
     private final List<Task> running = new ArrayList<>();
 
-    record Corruption(SnapshotFileInfo file, String problem) {}
+    record Corruption(CloneFileInfo file, String problem) {}
 
-    private record Task(SnapshotFileInfo file, CompletableFuture<Optional<String>> problem) {}
+    private record Task(CloneFileInfo file, CompletableFuture<Optional<String>> problem) {}
 
     FileVerifier(ReceivedBucket bucket, Executor executor) {
         this.bucket = bucket;
@@ -39,16 +39,16 @@ final class FileVerifier implements AutoCloseable {
         return running.isEmpty();
     }
 
-    void submit(SnapshotFileInfo file, long dataEnd) {
+    void submit(CloneFileInfo file, long dataEnd) {
         running.add(
                 new Task(
                         file,
                         CompletableFuture.supplyAsync(() -> verify(file, dataEnd), executor)));
     }
 
-    private Optional<String> verify(SnapshotFileInfo file, long dataEnd) {
+    private Optional<String> verify(CloneFileInfo file, long dataEnd) {
         try {
-            return Optional.ofNullable(bucket.accept(file, dataEnd));
+            return Optional.ofNullable(bucket.verifyAndAccept(file, dataEnd));
         } catch (IOException e) {
             throw new CompletionException(e);
         }

@@ -1,6 +1,6 @@
 package io.sierra.cluster.clone;
 
-import io.sierra.cluster.manager.MembershipSnapshot;
+import io.sierra.cluster.manager.MembershipView;
 import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.membership.ReplicaPlacement;
 import io.sierra.cluster.partition.Member;
@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 public record LiveCloneClusterView(
         int ownNode,
         Device device,
-        Supplier<MembershipSnapshot> nodes,
+        Supplier<MembershipView> nodes,
         ReplicaStateTable table,
         PartitionMetadataCache known)
         implements CloneClusterView {
@@ -29,8 +29,8 @@ public record LiveCloneClusterView(
     }
 
     @Override
-    public Share share() {
-        MembershipSnapshot snapshot = nodes.get();
+    public Share assignedShare() {
+        MembershipView snapshot = nodes.get();
         ReplicaPlacement placement = snapshot.placement();
         if (snapshot.clusterId() == null || snapshot.fence() != null || placement == null) {
             return Share.UNKNOWN;
@@ -44,15 +44,16 @@ public record LiveCloneClusterView(
     }
 
     @Override
-    public Standing standing() {
-        if (partitions().allMatch(known::isHere)) {
+    public Standing replicaStatus() {
+        if (partitions().allMatch(known::isLocalVoter)) {
             return Standing.VOTER;
         }
         boolean lacksReplica =
                 partitions()
                         .anyMatch(id ->
-                                known.isInConflict(id)
-                                        || (!known.isHere(id) && known.isReported(id)));
+                                known.hasDiverged(id)
+                                        || (!known.isLocalVoter(id)
+                                                && known.hasRecentRemoteMetadata(id)));
         return lacksReplica ? Standing.INCOMPLETE : Standing.UNCONFIRMED;
     }
 
@@ -60,19 +61,19 @@ public record LiveCloneClusterView(
     public List<Peer> peers() {
         return nodes.get().members().stream()
                 .filter(member -> member.index() != ownNode)
-                .map(member -> new Peer(member.index(), member.takesPart()))
+                .map(member -> new Peer(member.index(), member.canParticipate()))
                 .toList();
     }
 
     @Override
     public boolean hasLeader() {
-        return partitions().anyMatch(id -> known.heardLeaderOf(id) != ReplicaStateTable.NOBODY);
+        return partitions().anyMatch(id -> known.reachableLeaderOf(id) != ReplicaStateTable.NOBODY);
     }
 
     @Override
     public boolean hasOwnLog() {
         return partitions()
-                .mapToObj(table::viewOf)
+                .mapToObj(table::replicaStateOf)
                 .anyMatch(view -> view.lastIndex() > 0 || view.term() > 0);
     }
 

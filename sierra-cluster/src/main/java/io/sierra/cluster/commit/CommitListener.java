@@ -3,8 +3,8 @@ package io.sierra.cluster.commit;
 /** Learns that a bucket has changed. Any thread calls the methods, which must not block. */
 public interface CommitListener {
     /** Called after each batch, which may contain no events, and when the bucket fails. */
-    void onBatch(int bucketId);
+    void onBatchCommitted(int bucketId);
 
     /** Called when the bucket has finished loading, successfully or not. */
-    void onLoaded(int bucketId);
+    void onBucketLoaded(int bucketId);
 }

@@ -48,22 +48,22 @@ public final class CommitPublisher {
     }
 
     /** Announces that a bucket has new visible events, or has failed. */
-    public void publishBatch(int bucketId) {
+    public void publishBatchCommitted(int bucketId) {
         for (CommitListener listener : listeners) {
-            listener.onBatch(bucketId);
+            listener.onBatchCommitted(bucketId);
         }
     }
 
     /** Announces that a bucket has finished loading. */
-    public void publishLoaded(int bucketId) {
+    public void publishBucketLoaded(int bucketId) {
         for (CommitListener listener : listeners) {
-            listener.onLoaded(bucketId);
+            listener.onBucketLoaded(bucketId);
         }
     }
 
     /**
      * Returns why a partition, which may not exist, can receive no events, or null. The reason is
-     * {@link Failure.PartitionLoading} until {@link CommitListener#onLoaded}.
+     * {@link Failure.PartitionLoading} until {@link CommitListener#onBucketLoaded}.
      */
     public @Nullable Failure offlineReason(int partitionId) {
         return offlineReason.apply(partitionId);
@@ -77,7 +77,7 @@ public final class CommitPublisher {
         return availabilityVersion.getAsLong();
     }
 
-    public LeaderConnectivity connectivity() {
+    public LeaderConnectivity leaderConnectivity() {
         return connectivity.get();
     }
 

@@ -9,43 +9,43 @@ import java.util.concurrent.CompletableFuture;
  * tell a quiet partition from an isolated node. Thread-safe.
  */
 public interface LeaderConnectivity {
-    /** Result of {@link #firstUnheard} if the node receives all new events. */
+    /** Result of {@link #firstUnreachablePartition} if the node receives all new events. */
     int COMPLETE = -1;
 
     /** The connectivity of a standalone node, which is always complete. */
     LeaderConnectivity ALONE =
             new LeaderConnectivity() {
                 @Override
-                public int firstUnheard(int[] partitionIds) {
+                public int firstUnreachablePartition(int[] partitionIds) {
                     return COMPLETE;
                 }
 
                 @Override
-                public Duration patience() {
+                public Duration isolationTimeout() {
                     return Duration.ofDays(1);
                 }
             };
 
     /** Returns the id of a partition whose new events this node may miss, or {@link #COMPLETE}. */
-    int firstUnheard(int[] partitionIds);
+    int firstUnreachablePartition(int[] partitionIds);
 
     /** Returns true if this node leads a partition, or is in contact with its leader. */
-    default boolean hearsLeader(int partitionId) {
-        return firstUnheard(new int[] {partitionId}) == COMPLETE;
+    default boolean isLeaderReachable(int partitionId) {
+        return firstUnreachablePartition(new int[] {partitionId}) == COMPLETE;
     }
 
     /** Returns the nodes with replicas that this node is in contact with, itself included. */
-    default List<Integer> heardNodes() {
+    default List<Integer> reachableNodes() {
         return List.of();
     }
 
     /** Returns true if this node is in contact with a majority of the cluster, itself included. */
-    default boolean hearsMajority() {
+    default boolean isMajorityReachable() {
         return true;
     }
 
-    /** Returns true if this node has heard no majority for {@link #patience}. */
-    default boolean isCutOff() {
+    /** Returns true if this node has heard no majority for {@link #isolationTimeout}. */
+    default boolean isIsolated() {
         return false;
     }
 
@@ -53,10 +53,10 @@ public interface LeaderConnectivity {
      * Returns a future that completes when this node first hears a majority or is cut off. Until
      * then, its data can be of any age.
      */
-    default CompletableFuture<Void> firstContact() {
+    default CompletableFuture<Void> initialConnectivity() {
         return CompletableFuture.completedFuture(null);
     }
 
     /** Returns how long this node may be isolated before subscriptions with heartbeats fail. */
-    Duration patience();
+    Duration isolationTimeout();
 }

@@ -46,7 +46,7 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
     @FunctionalInterface
     public interface EndListener {
         /** Receives a committed end; {@code isLate} means that the local replica timed out. */
-        void onEnd(int partitionId, long end, boolean isLate);
+        void onCommittedEnd(int partitionId, long end, boolean isLate);
     }
 
     /** Creates a waiter that gives a lagging local replica up to {@code timeout} to catch up. */
@@ -67,7 +67,7 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
     }
 
     @Override
-    public long confirmedEnd(int partitionId) {
+    public long committedEnd(int partitionId) {
         return reader.watermark(partitionId);
     }
 
@@ -85,8 +85,8 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
     }
 
     private void await(int partitionId, long endSequence, long waitNanos, Runnable then) {
-        onReportedEnd.onEnd(partitionId, endSequence, /* isLate= */ false);
-        if (confirmedEnd(partitionId) >= endSequence) {
+        onReportedEnd.onCommittedEnd(partitionId, endSequence, /* isLate= */ false);
+        if (committedEnd(partitionId) >= endSequence) {
             then.run();
             return;
         }
@@ -95,7 +95,7 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
                         endSequence, nanoClock.getAsLong() + waitNanos, then, new AtomicBoolean());
         bucketWaitersOf(partitionId).compute(partitionId, (_, queue) -> withWaiter(queue, waiter));
         // Recheck, as the events may have arrived meanwhile. The waiter is dequeued later.
-        if (confirmedEnd(partitionId) >= endSequence) {
+        if (committedEnd(partitionId) >= endSequence) {
             waiter.run();
         }
     }
@@ -111,12 +111,12 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
     }
 
     /** Releases the waiters whose events have become visible in a bucket. */
-    public void onBatch(int bucketId) {
-        waiters.get(bucketId).keySet().forEach(this::onEnd);
+    public void onBatchCommitted(int bucketId) {
+        waiters.get(bucketId).keySet().forEach(this::onEndAdvanced);
     }
 
     /** Releases the waiters whose events have become visible in a partition. */
-    public void onEnd(int partitionId) {
+    public void onEndAdvanced(int partitionId) {
         Queue<Waiter> waiting = bucketWaitersOf(partitionId).get(partitionId);
         if (waiting != null) {
             release(partitionId, waiting, nanoClock.getAsLong());
@@ -131,7 +131,7 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
     }
 
     private void release(int partitionId, Queue<Waiter> waiting, long nowNanos) {
-        long end = confirmedEnd(partitionId);
+        long end = committedEnd(partitionId);
         for (Iterator<Waiter> all = waiting.iterator(); all.hasNext(); ) {
             Waiter waiter = all.next();
             boolean isLate = waiter.endSequence > end;
@@ -140,7 +140,7 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
             }
             all.remove();
             if (isLate && !waiter.done.get()) {
-                onReportedEnd.onEnd(partitionId, waiter.endSequence, /* isLate= */ true);
+                onReportedEnd.onCommittedEnd(partitionId, waiter.endSequence, /* isLate= */ true);
             }
             waiter.run();
         }

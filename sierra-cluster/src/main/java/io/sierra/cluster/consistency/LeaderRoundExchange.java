@@ -20,14 +20,14 @@ public final class LeaderRoundExchange {
     /** Set before messages arrive. */
     private PollReceiver pollReceiver = (_, _, _) -> {};
 
-    /** Receives the responses to {@link #poll}. */
+    /** Receives the responses to {@link #pollCommittedEnd}. */
     @FunctionalInterface
     public interface PollReceiver {
         /**
          * Receives the committed end, or {@link ReplicaManager#NO_END} if the node is not the
          * leader.
          */
-        void onEnd(int node, int partitionId, long end);
+        void onCommittedEnd(int node, int partitionId, long end);
     }
 
     LeaderRoundExchange(
@@ -41,12 +41,12 @@ public final class LeaderRoundExchange {
         this.numbers = numbers;
     }
 
-    public void onPolled(PollReceiver polled) {
+    public void setPollReceiver(PollReceiver polled) {
         pollReceiver = polled;
     }
 
     /** Sends one request to a node that may be the leader, without retries. */
-    public void poll(int node, int partitionId) {
+    public void pollCommittedEnd(int node, int partitionId) {
         ByteBuffer request =
                 ByteBuffer.allocate(1 + Integer.BYTES + Long.BYTES)
                         .put(MessageKinds.FIND_END)
@@ -58,7 +58,7 @@ public final class LeaderRoundExchange {
     void onRequest(int node, ByteBuffer in) {
         int partitionId = in.getInt();
         long identifier = in.getLong();
-        replicas.findEnd(partitionId, end -> respond(node, identifier, end));
+        replicas.requestReadIndex(partitionId, end -> respond(node, identifier, end));
     }
 
     private void respond(int node, long identifier, long end) {
@@ -73,7 +73,7 @@ public final class LeaderRoundExchange {
     void onResponse(int node, ByteBuffer in) {
         long partitionId = numbers.fromWire(in.getLong());
         if (partitionId >= 0 && partitionId < partitionCount) {
-            pollReceiver.onEnd(node, (int) partitionId, in.getLong());
+            pollReceiver.onCommittedEnd(node, (int) partitionId, in.getLong());
         }
     }
 }

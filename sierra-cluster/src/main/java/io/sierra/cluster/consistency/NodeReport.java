@@ -27,26 +27,26 @@ record NodeReport(long termsId, SortedMap<Integer, TermReport> terms, long[] end
     }
 
     void write(long knownTermsId, MessageWriter out) {
-        out.int64(termsId);
+        out.writeLong(termsId);
         if (termsId != knownTermsId) {
             TermReportCodec codec = new TermReportCodec();
-            out.number(terms.size());
-            terms.forEach((id, report) -> codec.write(report, out.number(id)));
+            out.writeVarLong(terms.size());
+            terms.forEach((id, report) -> codec.write(report, out.writeVarLong(id)));
         }
-        out.number(ends.length);
+        out.writeVarLong(ends.length);
         for (long end : ends) {
-            out.number(end);
+            out.writeVarLong(end);
         }
     }
 
     /** Reads the response to a request that has named the terms of {@code known}. */
     static NodeReport read(MessageReader in, @Nullable NodeReport known) {
-        long termsId = in.int64();
+        long termsId = in.readLong();
         SortedMap<Integer, TermReport> terms =
                 known != null && known.termsId == termsId ? known.terms : readTerms(in);
-        long[] ends = new long[in.count()];
+        long[] ends = new long[in.readCount()];
         for (int i = 0; i < ends.length; i++) {
-            ends[i] = in.number();
+            ends[i] = in.readVarLong();
         }
         return new NodeReport(termsId, terms, ends);
     }
@@ -54,8 +54,8 @@ record NodeReport(long termsId, SortedMap<Integer, TermReport> terms, long[] end
     private static SortedMap<Integer, TermReport> readTerms(MessageReader in) {
         SortedMap<Integer, TermReport> terms = new TreeMap<>();
         TermReportCodec codec = new TermReportCodec();
-        for (int left = in.count(); left > 0; left--) {
-            terms.put(in.smallNumber(), codec.read(in));
+        for (int left = in.readCount(); left > 0; left--) {
+            terms.put(in.readVarInt(), codec.read(in));
         }
         return terms;
     }

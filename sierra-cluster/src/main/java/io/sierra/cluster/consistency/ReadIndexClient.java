@@ -54,12 +54,12 @@ public final class ReadIndexClient implements ReadBarriers {
     /** This node's view of the other nodes, and its means to reach them. Thread-safe. */
     public interface Peers extends PeerMessageSender {
         /** Returns the nodes with replicas that this node hears, which may include itself. */
-        List<Integer> heardNodes();
+        List<Integer> reachableNodes();
 
-        boolean hearsMajority();
+        boolean isMajorityReachable();
 
         /** Returns true if this node has heard no majority for too long. */
-        boolean isCutOff();
+        boolean isIsolated();
     }
 
     /** Creates a client; a random {@code nonce} keeps stale responses from matching. */
@@ -97,7 +97,7 @@ public final class ReadIndexClient implements ReadBarriers {
         Arrays.setAll(quorums, _ -> new TermReportQuorum());
     }
 
-    public LeaderRoundExchange rounds() {
+    public LeaderRoundExchange leaderRoundExchange() {
         return rounds;
     }
 
@@ -131,16 +131,16 @@ public final class ReadIndexClient implements ReadBarriers {
     }
 
     /** Requests the latest end, and calls the receiver once local readers can see up to it. */
-    public void find(int partitionId, ReadIndexCallback receiver) {
+    public void requestReadIndex(int partitionId, ReadIndexCallback receiver) {
         start(
                 new int[] {partitionId},
-                failure -> receiver.found(pending.reached(partitionId).end(), failure));
+                failure -> receiver.onResult(pending.reached(partitionId).end(), failure));
     }
 
     /** Requests the latest end; the future fails on timeout. */
-    public CompletableFuture<Long> find(int partitionId) {
+    public CompletableFuture<Long> requestReadIndex(int partitionId) {
         CompletableFuture<Long> found = new CompletableFuture<>();
-        find(
+        requestReadIndex(
                 partitionId,
                 (end, failure) -> {
                     if (failure == null) {
@@ -176,7 +176,7 @@ public final class ReadIndexClient implements ReadBarriers {
     /** Returns the other nodes whose reports should form a quorum with the local replica's. */
     private List<Integer> nodesToAsk(int partitionId, int leader, boolean asksAllVoters) {
         List<Integer> nodes = new ArrayList<>();
-        List<Member> voters = known.viewOf(partitionId).voters();
+        List<Member> voters = known.replicaStateOf(partitionId).voters();
         if (leader != ownNode && leader != ReplicaStateTable.NOBODY) {
             nodes.add(leader);
             if (!asksAllVoters && formsQuorumWithLeader(partitionId, voters)) {
@@ -198,7 +198,7 @@ public final class ReadIndexClient implements ReadBarriers {
     }
 
     private boolean formsQuorumWithLeader(int partitionId, List<Member> voters) {
-        TermReport own = table.reportOf(partitionId);
+        TermReport own = table.termReportOf(partitionId);
         return own != null && voters.size() <= MAX_VOTERS_OF_PAIR && voters.contains(own.member());
     }
 
@@ -231,7 +231,7 @@ public final class ReadIndexClient implements ReadBarriers {
 
     /** Adds the local replica's report, which is made after the given request, and counts. */
     private void confirm(int partitionId, long requestNumber) {
-        TermReport own = table.reportOf(partitionId);
+        TermReport own = table.termReportOf(partitionId);
         if (own != null) {
             quorums[partitionId].add(requestNumber, own);
         }
@@ -249,12 +249,12 @@ public final class ReadIndexClient implements ReadBarriers {
      * is cut off waits for only one response.
      */
     public void onTick(long nowNanos) {
-        boolean hearsMajority = peers.hearsMajority();
-        boolean isCutOff = !hearsMajority && peers.isCutOff();
+        boolean isMajorityReachable = peers.isMajorityReachable();
+        boolean isIsolated = !isMajorityReachable && peers.isIsolated();
         pending.expire(
                 nowNanos,
-                isCutOff ? Math.min(timeoutNanos, RequestSlot.LOST_NANOS) : timeoutNanos,
-                id -> hearsMajority ? new Failure.NoLeader(id) : new Failure.NoMajority());
+                isIsolated ? Math.min(timeoutNanos, RequestSlot.LOST_NANOS) : timeoutNanos,
+                id -> isMajorityReachable ? new Failure.NoLeader(id) : new Failure.NoMajority());
         request(pending.wanted(), /* asksAllVoters= */ true);
         wholeStore.onTick(nowNanos);
     }

@@ -111,7 +111,8 @@ final class StoreReadBarriers {
     }
 
     private void startRound() {
-        List<Integer> nodes = peers.heardNodes().stream().filter(node -> node != ownNode).toList();
+        List<Integer> nodes =
+                peers.reachableNodes().stream().filter(node -> node != ownNode).toList();
         List<Barrier> barriers;
         Map<Integer, byte[]> requests = new HashMap<>();
         synchronized (this) {
@@ -139,24 +140,24 @@ final class StoreReadBarriers {
 
     private byte[] requestOf(long number, @Nullable NodeReport last) {
         return new MessageWriter(REQUEST_BYTES)
-                .code(MessageKinds.FIND_NODE_REPORT)
-                .int64(numbers.toWire(number))
-                .int64(last == null ? NO_TERMS : last.termsId())
+                .writeTypeCode(MessageKinds.FIND_NODE_REPORT)
+                .writeLong(numbers.toWire(number))
+                .writeLong(last == null ? NO_TERMS : last.termsId())
                 .toBytes();
     }
 
     void onRequest(int node, MessageReader in) {
         MessageWriter out = new MessageWriter(REQUEST_BYTES + partitionCount);
-        out.code(MessageKinds.NODE_REPORT).int64(in.int64());
+        out.writeTypeCode(MessageKinds.NODE_REPORT).writeLong(in.readLong());
         NodeReport report = NodeReport.of(table.publishedTerms(), numbers);
         if (report != null) {
-            report.write(in.int64(), out);
+            report.write(in.readLong(), out);
         }
         send(node, out.toBytes());
     }
 
     void onResponse(int node, MessageReader in) {
-        long number = numbers.fromWire(in.int64());
+        long number = numbers.fromWire(in.readLong());
         Round round;
         synchronized (this) {
             round = inFlight;

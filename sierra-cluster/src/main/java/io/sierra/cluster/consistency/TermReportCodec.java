@@ -17,33 +17,35 @@ final class TermReportCodec {
 
     void write(TermReport report, MessageWriter out) {
         write(report.member(), out);
-        out.number(report.term()).list(report.voters(), voter -> write(voter, out));
+        out.writeVarLong(report.term()).writeList(report.voters(), voter -> write(voter, out));
         if (report.isFromLeader()) {
-            out.number(report.end());
+            out.writeVarLong(report.end());
         }
     }
 
     private void write(Member member, MessageWriter out) {
         int position = members.indexOf(member);
         if (position >= 0) {
-            out.number(position);
+            out.writeVarLong(position);
         } else {
-            out.number(members.size()).number(member.node()).int64(member.incarnation());
+            out.writeVarLong(members.size())
+                    .writeVarLong(member.node())
+                    .writeLong(member.incarnation());
             members.add(member);
         }
     }
 
     TermReport read(MessageReader in) {
         Member member = readMember(in);
-        long term = in.number();
-        List<Member> voters = in.list(() -> readMember(in));
-        return new TermReport(member, term, voters, voters.isEmpty() ? 0 : in.number());
+        long term = in.readVarLong();
+        List<Member> voters = in.readList(() -> readMember(in));
+        return new TermReport(member, term, voters, voters.isEmpty() ? 0 : in.readVarLong());
     }
 
     private Member readMember(MessageReader in) {
-        int position = in.smallNumber();
+        int position = in.readVarInt();
         if (position == members.size()) {
-            members.add(new Member(in.smallNumber(), in.int64()));
+            members.add(new Member(in.readVarInt(), in.readLong()));
         }
         return members.get(position);
     }

@@ -68,13 +68,15 @@ final class TermReportExchange {
 
     void onRequest(int node, MessageReader in) {
         MessageWriter out =
-                new MessageWriter(EXPECTED_BYTES).code(MessageKinds.TERMS).int64(in.int64());
-        BitSet wanted = BitSet.valueOf(in.bytes());
+                new MessageWriter(EXPECTED_BYTES)
+                        .writeTypeCode(MessageKinds.TERMS)
+                        .writeLong(in.readLong());
+        BitSet wanted = BitSet.valueOf(in.readBytes());
         TermReportCodec codec = new TermReportCodec();
         for (int id = wanted.nextSetBit(0); id >= 0; id = wanted.nextSetBit(id + 1)) {
-            TermReport report = table.reportOf(id);
+            TermReport report = table.termReportOf(id);
             if (report != null) {
-                codec.write(report, out.number(id));
+                codec.write(report, out.writeVarLong(id));
             }
         }
         var _ = sender.send(node, out.toBytes());
@@ -82,7 +84,7 @@ final class TermReportExchange {
 
     /** Passes on the reports of a response. The next {@link #flush} may then ask the node again. */
     void onResponse(int node, MessageReader in) {
-        long number = numbers.fromWire(in.int64());
+        long number = numbers.fromWire(in.readLong());
         Peer peer = peers.get(node);
         if (peer == null || !numbers.isIssued(number)) {
             return;
@@ -90,7 +92,7 @@ final class TermReportExchange {
         peer.onAnswered(number);
         TermReportCodec codec = new TermReportCodec();
         while (in.hasMore()) {
-            receiver.onReport(in.smallNumber(), number, codec.read(in));
+            receiver.onReport(in.readVarInt(), number, codec.read(in));
         }
     }
 
@@ -116,8 +118,9 @@ final class TermReportExchange {
             }
             long number = numbers.next();
             slot.onSent(number, nanoClock.getAsLong());
-            MessageWriter out = new MessageWriter(EXPECTED_BYTES).code(MessageKinds.FIND_TERMS);
-            out.int64(numbers.toWire(number)).bytes(wanted.toByteArray());
+            MessageWriter out =
+                    new MessageWriter(EXPECTED_BYTES).writeTypeCode(MessageKinds.FIND_TERMS);
+            out.writeLong(numbers.toWire(number)).writeBytes(wanted.toByteArray());
             wanted.clear();
             return out.toBytes();
         }

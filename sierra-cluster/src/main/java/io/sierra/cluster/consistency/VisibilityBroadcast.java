@@ -32,24 +32,24 @@ public final class VisibilityBroadcast {
     }
 
     /** See {@code Cluster.onVisibilityRequest}. */
-    public void onShow(IntConsumer listener) {
+    public void onVisibilityRequest(IntConsumer listener) {
         listeners.add(listener);
     }
 
     /** See {@code Cluster.awaitVisibleOnAllNodes}. */
-    public void showOn(List<Integer> nodes, int partitionId, long end) {
+    public void awaitVisibleOn(List<Integer> nodes, int partitionId, long end) {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             nodes.forEach(
                     node -> threads.execute(() -> control.awaitVisibleOn(node, partitionId, end)));
         }
     }
 
-    /** Handles another node's {@link #showOn}. */
+    /** Handles another node's {@link #awaitVisibleOn}. */
     public void awaitVisibleLocally(int partitionId, long end) {
         CompletableFuture<Boolean> isSeen = new CompletableFuture<>();
         visibility.whenVisible(partitionId, end, () -> isSeen.complete(true));
         if (!isSeen.completeOnTimeout(false, LOCAL_WAIT_MILLIS, TimeUnit.MILLISECONDS).join()) {
-            remote.onEnd(partitionId, end);
+            remote.onCommittedEnd(partitionId, end);
         }
         listeners.forEach(listener -> listener.accept(partitionId));
     }

@@ -36,7 +36,10 @@ public final class ClusterErasureReporter {
     private final IntFunction<@Nullable String> stall;
     private final BooleanSupplier isCloning;
 
-    /** Last thread started by {@link #followLeftCopies}; only that method's caller uses it. */
+    /**
+     * Last thread started by {@link #fetchTombstonesForFormerReplicas}; only that method's caller
+     * uses it.
+     */
     private @Nullable Thread fetchThread;
 
     /**
@@ -62,15 +65,16 @@ public final class ClusterErasureReporter {
     }
 
     /** Fetches tombstones for former replicas in the background. Call from one thread only. */
-    public void followLeftCopies() {
+    public void fetchTombstonesForFormerReplicas() {
         boolean isFetching = fetchThread != null && fetchThread.isAlive();
         if (!isFetching && FormatFeatures.hasTombstones(store.features())) {
-            fetchThread = Thread.startVirtualThread(formerReplicas::followErasures);
+            fetchThread = Thread.startVirtualThread(formerReplicas::fetchAndApplyTombstones);
         }
     }
 
     /** See {@code StoreStatus.eraseStatusByNode}. */
-    public List<NodeErasureStatus> on(List<Integer> nodes, @Nullable StreamId streamId) {
+    public List<NodeErasureStatus> collectErasureStatus(
+            List<Integer> nodes, @Nullable StreamId streamId) {
         List<Long> ends;
         try {
             ends = List.copyOf(readIndex(partitions()).values());
@@ -82,7 +86,9 @@ public final class ClusterErasureReporter {
             try {
                 all.add(
                         new NodeErasureStatus(
-                                node, control.erasuresOn(node, ends, streamId), /* problem= */ ""));
+                                node,
+                                control.fetchEraseStatus(node, ends, streamId),
+                                /* problem= */ ""));
             } catch (IOException e) {
                 all.add(NodeErasureStatus.unknown(node, e));
             }
@@ -107,7 +113,7 @@ public final class ClusterErasureReporter {
     }
 
     /** Returns local erasure progress, once the voted partitions have reached {@code ends}. */
-    public EraseStatus localStatus(Map<Integer, Long> ends, @Nullable StreamId streamId)
+    public EraseStatus localEraseStatus(Map<Integer, Long> ends, @Nullable StreamId streamId)
             throws IOException {
         if (isCloning.getAsBoolean()) {
             throw new IOException(
@@ -115,16 +121,18 @@ public final class ClusterErasureReporter {
         }
         for (Map.Entry<Integer, Long> end : ends.entrySet()) {
             int id = end.getKey();
-            if (store.reader().watermark(id) < end.getValue() || remote.known().isInConflict(id)) {
+            if (store.reader().watermark(id) < end.getValue()
+                    || remote.metadataCache().hasDiverged(id)) {
                 throw new IOException(whyIncomplete(id));
             }
             formerReplicas.applyLostTombstones(id);
         }
-        IntStream left = partitions().filter(id -> !ends.containsKey(id) && formerReplicas.has(id));
+        IntStream left =
+                partitions().filter(id -> !ends.containsKey(id) && formerReplicas.hasEvents(id));
         for (Map.Entry<Integer, Long> end : readIndex(left).entrySet()) {
-            formerReplicas.followErasures(end.getKey(), end.getValue());
+            formerReplicas.fetchAndApplyTombstones(end.getKey(), end.getValue());
         }
-        return LocalErasureReporter.of(store, streamId);
+        return LocalErasureReporter.erasureStatus(store, streamId);
     }
 
     private String whyIncomplete(int partitionId) {

@@ -26,7 +26,7 @@ public final class LocalErasureReporter {
      * @throws IOException if no erasure is known to be pending, but an unavailable partition may
      *     have one
      */
-    public static EraseStatus of(StoreEngine store, @Nullable StreamId streamId)
+    public static EraseStatus erasureStatus(StoreEngine store, @Nullable StreamId streamId)
             throws IOException {
         // Check availability first: a bucket that opens in between adds its tombstones.
         String uncertainty =
@@ -67,7 +67,8 @@ public final class LocalErasureReporter {
     /** Returns true if an unavailable partition, with incomplete indexes, may hold the stream. */
     private static boolean mayHave(StoreEngine store, int partitionId, StreamId streamId)
             throws IOException {
-        if (store.partitioning().partitionOf(store.keyRule().keyOf(streamId)) == partitionId
+        if (store.partitioning().partitionOf(store.partitionKeyRule().keyOf(streamId))
+                        == partitionId
                 || isIndexed(store, partitionId, streamId)) {
             return true;
         }

@@ -62,7 +62,7 @@ final class HealingDonorService {
     private byte[] answer(int node, long number, MessageReader in) {
         try {
             return HealingMessages.encodeReply(
-                    number, donor.get().supply(HealingMessages.decodeRequest(in)));
+                    number, donor.get().handleFetch(HealingMessages.decodeRequest(in)));
         } catch (IOException | RuntimeException e) {
             LOG.warn("cannot supply log entries to node {}: {}", node, e.toString());
             return HealingMessages.encodeFailure(number, String.valueOf(e.getMessage()));

@@ -21,43 +21,46 @@ public final class HealingMessages {
 
     static byte[] encodeRequest(long number, HealingDonors.Request request) {
         return begin(MessageKinds.HEALING_REQUEST, number)
-                .number(request.partitionId())
-                .number(request.logIndex())
-                .int64(request.digest())
-                .number(request.firstIndex())
+                .writeVarLong(request.partitionId())
+                .writeVarLong(request.logIndex())
+                .writeLong(request.digest())
+                .writeVarLong(request.firstIndex())
                 .toBytes();
     }
 
     /** Decodes what follows the request number. */
     static HealingDonors.Request decodeRequest(MessageReader in) {
         return new HealingDonors.Request(
-                in.smallNumber(), in.number(), (int) in.int64(), in.number());
+                in.readVarInt(), in.readVarLong(), (int) in.readLong(), in.readVarLong());
     }
 
     static byte[] encodeReply(long number, HealingDonors.Reply reply) {
         MessageWriter out =
                 begin(MessageKinds.HEALING_REPLY, number)
-                        .code(FOUND)
-                        .number(reply.firstUncompactedTombstone());
-        out.list(reply.entries(), entry -> out.bytes(entry.frame()));
+                        .writeTypeCode(FOUND)
+                        .writeVarLong(reply.firstUncompactedTombstone());
+        out.writeList(reply.entries(), entry -> out.writeBytes(entry.frame()));
         return out.toBytes();
     }
 
     static byte[] encodeFailure(long number, String reason) {
-        return begin(MessageKinds.HEALING_REPLY, number).code(UNAVAILABLE).text(reason).toBytes();
+        return begin(MessageKinds.HEALING_REPLY, number)
+                .writeTypeCode(UNAVAILABLE)
+                .writeString(reason)
+                .toBytes();
     }
 
     /** Decodes what follows the request number. Throws the donor's failure. */
     static HealingDonors.Reply decodeReply(MessageReader in) throws IOException {
-        if (in.code() != FOUND) {
-            throw new IOException(in.text());
+        if (in.readTypeCode() != FOUND) {
+            throw new IOException(in.readString());
         }
-        long firstUncompactedTombstone = in.number();
-        List<EncodedEntry> entries = in.list(() -> new EncodedEntry(in.bytes()));
+        long firstUncompactedTombstone = in.readVarLong();
+        List<EncodedEntry> entries = in.readList(() -> new EncodedEntry(in.readBytes()));
         return new HealingDonors.Reply(entries, firstUncompactedTombstone);
     }
 
     private static MessageWriter begin(byte kind, long number) {
-        return new MessageWriter(EXPECTED_BYTES).code(kind).int64(number);
+        return new MessageWriter(EXPECTED_BYTES).writeTypeCode(kind).writeLong(number);
     }
 }

@@ -50,7 +50,7 @@ public final class HealingService {
     /** This node's view of the cluster. */
     public interface Peers {
         /** Returns all members except this node. */
-        List<ClusterStatus.Member> others();
+        List<ClusterStatus.Member> otherMembers();
 
         List<Integer> votersOf(int partitionId);
 
@@ -63,7 +63,7 @@ public final class HealingService {
         boolean hasReplicaProblems();
 
         /** Describes this node's log of a partition; empty if the replica cannot take part. */
-        Future<Optional<ReplicaLogSummary>> localLogOf(int partitionId);
+        Future<Optional<ReplicaLogSummary>> localLogSummary(int partitionId);
     }
 
     /** Creates a service that supplies entries at once, and heals after {@link #start}. */
@@ -89,15 +89,15 @@ public final class HealingService {
         inventory.start();
     }
 
-    public ReplicaLogGapReport inventory() {
+    public ReplicaLogGapReport logGapReport() {
         return inventory.inventory();
     }
 
     private boolean step() {
         Set<Integer> before = reachable;
         reachable =
-                peers.others().stream()
-                        .filter(ClusterStatus.Member::takesPart)
+                peers.otherMembers().stream()
+                        .filter(ClusterStatus.Member::canParticipate)
                         .map(ClusterStatus.Member::index)
                         .collect(Collectors.toSet());
         Set<Integer> withoutQuorumBefore = withoutQuorum;
@@ -115,10 +115,10 @@ public final class HealingService {
     /** Receives one of the {@link HealingMessages}. Never blocks. */
     public void onMessage(int node, byte[] message) {
         MessageReader in = new MessageReader(message);
-        if (in.code() == MessageKinds.HEALING_REQUEST) {
-            donorService.onRequest(node, in.int64(), in);
+        if (in.readTypeCode() == MessageKinds.HEALING_REQUEST) {
+            donorService.onRequest(node, in.readLong(), in);
         } else {
-            donors.onReply(node, in.int64(), in);
+            donors.onReply(node, in.readLong(), in);
         }
     }
 

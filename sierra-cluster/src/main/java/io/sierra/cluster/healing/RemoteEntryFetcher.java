@@ -48,14 +48,14 @@ final class RemoteEntryFetcher implements HealingDonors {
     @Override
     public List<Integer> nodesFor(int partitionId) {
         List<Integer> voters = peers.votersOf(partitionId);
-        return peers.others().stream()
+        return peers.otherMembers().stream()
                 .map(ClusterStatus.Member::index)
                 .sorted(Comparator.comparing(node -> !voters.contains(node)))
                 .toList();
     }
 
     @Override
-    public boolean lackQuorum(int partitionId) {
+    public boolean isQuorumUnavailable(int partitionId) {
         return !peers.hasQuorum(partitionId);
     }
 
@@ -89,8 +89,8 @@ final class RemoteEntryFetcher implements HealingDonors {
         if (isCancelled.getAsBoolean()) {
             throw new IOException("this node is shutting down");
         }
-        if (peers.others().stream()
-                .noneMatch(other -> other.index() == node && other.takesPart())) {
+        if (peers.otherMembers().stream()
+                .noneMatch(other -> other.index() == node && other.canParticipate())) {
             throw new IOException("not reachable");
         }
     }

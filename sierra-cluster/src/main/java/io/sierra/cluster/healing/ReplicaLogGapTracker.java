@@ -75,7 +75,7 @@ final class ReplicaLogGapTracker {
     /** Returns true if the search for gaps has more segments to read. */
     private boolean step() {
         try {
-            Map<Integer, SequenceSet> gaps = survey.findGaps();
+            Map<Integer, SequenceSet> gaps = survey.findLostSequences();
             Map<Integer, LogEnd> ends = logEnds();
             Set<Integer> replaced = new TreeSet<>();
             ends.keySet().forEach(id -> replaced.addAll(peers.replacedVotersOf(id)));
@@ -123,7 +123,7 @@ final class ReplicaLogGapTracker {
                         .toList();
         if (!offline.equals(before)) {
             offlineSinceNanos = System.nanoTime();
-            survey.forgetIntactEnds();
+            survey.clearCachedEnds();
         }
         return offline.isEmpty() || System.nanoTime() - offlineSinceNanos >= STOP_DELAY.toNanos();
     }
@@ -135,13 +135,13 @@ final class ReplicaLogGapTracker {
     private LogEnd logEndOf(int partitionId)
             throws IOException, ExecutionException, TimeoutException, InterruptedException {
         if (isOffline(partitionId)) {
-            Position end = survey.intactEndOf(partitionId);
+            Position end = survey.endOfIntactEntries(partitionId);
             return end == null
                     ? LogEnd.UNKNOWN
                     : new LogEnd(end.lastTerm(), end.nextSequence(), /* committedEnd= */ 0);
         }
         ReplicaLogSummary log =
-                peers.localLogOf(partitionId)
+                peers.localLogSummary(partitionId)
                         .get(REPORT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .orElse(null);
         return log == null

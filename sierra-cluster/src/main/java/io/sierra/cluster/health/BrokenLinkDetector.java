@@ -20,7 +20,7 @@ public final class BrokenLinkDetector {
     /** Longer than one exclusion of a flapping node, during which the node hears no peer. */
     private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final IntPredicate hearsNode;
+    private final IntPredicate isNodeReachable;
     private final Map<Integer, Reach> peers = new ConcurrentHashMap<>();
     private long servingNanos;
     private boolean isFlapping;
@@ -28,13 +28,13 @@ public final class BrokenLinkDetector {
     @Published private volatile boolean servesAll;
     @Published private volatile String problem = "";
 
-    public BrokenLinkDetector(IntPredicate hearsNode, long nowNanos) {
-        this.hearsNode = hearsNode;
+    public BrokenLinkDetector(IntPredicate isNodeReachable, long nowNanos) {
+        this.isNodeReachable = isNodeReachable;
         this.servingNanos = nowNanos;
     }
 
     /** Returns the reach that this node reports in its heartbeats. */
-    public Reach ownReach() {
+    public Reach localReachability() {
         return servesAll ? Reach.ALL_LEADERS : Reach.SOME_LEADERS;
     }
 
@@ -59,14 +59,14 @@ public final class BrokenLinkDetector {
      */
     public void onTick(long nowNanos, List<Integer> missed, boolean isHealthy) {
         servesAll = isHealthy && missed.isEmpty() && !isFlapping;
-        if (isFlapping && hearsServingPeer()) {
+        if (isFlapping && hasReachableServingPeer()) {
             avoidedUntilNanos = nowNanos + AVOID_NANOS;
         }
         if (isFlapping && nowNanos - avoidedUntilNanos < 0) {
             problem =
                     "this node recently lost contact with the cluster, and still cannot reach every"
                             + " node: check the network between the nodes";
-        } else if (missed.isEmpty() || !hearsServingPeer()) {
+        } else if (missed.isEmpty() || !hasReachableServingPeer()) {
             servingNanos = nowNanos;
             problem = "";
         } else if (nowNanos - servingNanos >= GRACE_NANOS) {
@@ -77,10 +77,11 @@ public final class BrokenLinkDetector {
         }
     }
 
-    private boolean hearsServingPeer() {
+    private boolean hasReachableServingPeer() {
         return peers.entrySet().stream()
                 .anyMatch(peer ->
-                        peer.getValue() == Reach.ALL_LEADERS && hearsNode.test(peer.getKey()));
+                        peer.getValue() == Reach.ALL_LEADERS
+                                && isNodeReachable.test(peer.getKey()));
     }
 
     /** Returns why clients should use another node; empty if they need not. */

@@ -1,6 +1,6 @@
 package io.sierra.cluster.health;
 
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.storage.concurrent.Published;
 import java.util.Arrays;
@@ -36,8 +36,8 @@ public final class CatchUpTracker {
     /** Time for all leaders to contact a node that has rejoined the cluster. */
     private static final long REJOIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private final IntPredicate hearsLeader;
-    private final IntFunction<ReplicaStateSnapshot> localViews;
+    private final IntPredicate isLeaderReachable;
+    private final IntFunction<ReplicaStateView> localViews;
     private final BiConsumer<Integer, ReadIndexCallback> readIndex;
     private final IntToLongFunction replicatedEnds;
     private final LongSupplier nanoClock;
@@ -79,13 +79,13 @@ public final class CatchUpTracker {
      */
     public CatchUpTracker(
             int partitionCount,
-            IntPredicate hearsLeader,
-            IntFunction<ReplicaStateSnapshot> localViews,
+            IntPredicate isLeaderReachable,
+            IntFunction<ReplicaStateView> localViews,
             BiConsumer<Integer, ReadIndexCallback> readIndex,
             IntToLongFunction replicatedEnds,
             LongSupplier nanoClock) {
         this.replicatedEnds = replicatedEnds;
-        this.hearsLeader = hearsLeader;
+        this.isLeaderReachable = isLeaderReachable;
         this.localViews = localViews;
         this.readIndex = readIndex;
         this.nanoClock = nanoClock;
@@ -96,15 +96,15 @@ public final class CatchUpTracker {
     }
 
     /** Replaces {@link #onTick} while no replica lags, and the same leaders are unheard. */
-    public void onSteadyTick(boolean hearsMajority, List<Integer> unheard) {
+    public void onSteadyTick(boolean isMajorityReachable, List<Integer> unheard) {
         long now = nanoClock.getAsLong();
-        checkIsolation(now, hearsMajority);
+        checkIsolation(now, isMajorityReachable);
         unheard.forEach(id -> partitions[id].setCurrent(false));
         tickNanos = now;
     }
 
-    private void checkIsolation(long now, boolean hearsMajority) {
-        if (!hearsMajority || now - tickNanos > PROMPT_NANOS) {
+    private void checkIsolation(long now, boolean isMajorityReachable) {
+        if (!isMajorityReachable || now - tickNanos > PROMPT_NANOS) {
             isolatedNanos = now;
             for (Progress progress : partitions) {
                 progress.setCurrent(false);
@@ -113,19 +113,19 @@ public final class CatchUpTracker {
     }
 
     /** Call from one thread. */
-    public void onTick(boolean hearsMajority) {
+    public void onTick(boolean isMajorityReachable) {
         long now = nanoClock.getAsLong();
-        checkIsolation(now, hearsMajority);
+        checkIsolation(now, isMajorityReachable);
         for (int id = 0; id < partitions.length; id++) {
             Progress progress = partitions[id];
-            ReplicaStateSnapshot view = localViews.apply(id);
+            ReplicaStateView view = localViews.apply(id);
             boolean lags = view.lag() > 0 && view.lastIndex() < progress.targetIndex;
             boolean isLate = lags && now - progress.targetNanos > LAG_NANOS;
             if (!lags || isLate) {
                 progress.targetIndex = view.lastIndex() + view.lag();
                 progress.targetNanos = now;
             }
-            if (isLate || !hearsLeader.test(id)) {
+            if (isLate || !isLeaderReachable.test(id)) {
                 progress.setCurrent(false);
             }
         }
@@ -133,7 +133,7 @@ public final class CatchUpTracker {
     }
 
     /** Returns true if no partition {@link #isCatchingUp}; false if some partition may be. */
-    public boolean areAllCurrent() {
+    public boolean areAllCaughtUp() {
         return nanoClock.getAsLong() - tickNanos <= PROMPT_NANOS
                 && currentCount.get() == partitions.length;
     }
@@ -151,7 +151,7 @@ public final class CatchUpTracker {
         if (progress.isCurrent) {
             return false;
         }
-        if (!hearsLeader.test(partitionId)) {
+        if (!isLeaderReachable.test(partitionId)) {
             return isolatedNanos != tickNanos && now - isolatedNanos < REJOIN_NANOS;
         }
         Answer answer = progress.answer;

@@ -55,7 +55,7 @@ public final class ClockSkewEstimator {
         long elapsed = now - times.echoedNanos();
         Long ahead =
                 elapsed < 0 || elapsed > MAX_NANOS
-                        ? aheadMillis(node)
+                        ? clockSkewMillis(node)
                         : (Long) smallestOffset(leastAhead, elapsed);
         lastHeartbeats.set(node, new ReceivedHeartbeat(times.sentNanos(), now, ahead));
     }
@@ -75,8 +75,8 @@ public final class ClockSkewEstimator {
         return leastMillis > 0 ? leastMillis : Math.min(mostMillis, 0);
     }
 
-    /** Like {@link #aheadMillis}, but null unless the node's last heartbeat is recent. */
-    public @Nullable Long recentAheadMillis(int node, long maxAgeMillis) {
+    /** Like {@link #clockSkewMillis}, but null unless the node's last heartbeat is recent. */
+    public @Nullable Long recentClockSkewMillis(int node, long maxAgeMillis) {
         ReceivedHeartbeat last = lastHeartbeats.get(node);
         return last == null || stopwatch() - last.at > TimeUnit.MILLISECONDS.toNanos(maxAgeMillis)
                 ? null
@@ -84,7 +84,7 @@ public final class ClockSkewEstimator {
     }
 
     /** Returns how far a node's clock is at least ahead (negative: behind); null if unknown. */
-    public @Nullable Long aheadMillis(int node) {
+    public @Nullable Long clockSkewMillis(int node) {
         ReceivedHeartbeat last = lastHeartbeats.get(node);
         return last == null ? null : last.aheadMillis;
     }

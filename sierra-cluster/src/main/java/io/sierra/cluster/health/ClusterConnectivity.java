@@ -33,7 +33,7 @@ public final class ClusterConnectivity implements LeaderConnectivity {
     private final BiPredicate<Integer, Integer> isOffline;
 
     /** When the node is cut off, unless it hears a majority again; null before the first tick. */
-    @Published private volatile @Nullable Long cutOffNanos;
+    @Published private volatile @Nullable Long isolationDeadlineNanos;
 
     private final CompletableFuture<Void> firstContact = new CompletableFuture<>();
 
@@ -56,59 +56,61 @@ public final class ClusterConnectivity implements LeaderConnectivity {
 
     /** Must be called several times per second, after the heartbeats were checked. */
     public void onTick(long nowNanos) {
-        boolean hearsMajority = hearsMajority();
-        if (hearsMajority || cutOffNanos == null) {
-            cutOffNanos = nowNanos + Math.max(timeout.toNanos(), MIN_CUT_OFF_NANOS);
+        boolean isMajorityReachable = isMajorityReachable();
+        if (isMajorityReachable || isolationDeadlineNanos == null) {
+            isolationDeadlineNanos = nowNanos + Math.max(timeout.toNanos(), MIN_CUT_OFF_NANOS);
         }
-        if (hearsMajority || isCutOff()) {
+        if (isMajorityReachable || isIsolated()) {
             firstContact.complete(null);
         }
     }
 
     @Override
-    public boolean isCutOff() {
-        Long deadline = cutOffNanos;
+    public boolean isIsolated() {
+        Long deadline = isolationDeadlineNanos;
         return deadline != null && nanoClock.getAsLong() - deadline >= 0;
     }
 
     @Override
-    public CompletableFuture<Void> firstContact() {
+    public CompletableFuture<Void> initialConnectivity() {
         return firstContact;
     }
 
     @Override
-    public int firstUnheard(int[] partitionIds) {
+    public int firstUnreachablePartition(int[] partitionIds) {
         for (int id : partitionIds) {
-            if (!hearsLeader(id) && mayHaveLeader(id)) {
+            if (!isLeaderReachable(id) && mayHaveLeader(id)) {
                 return id;
             }
         }
-        return hearsMajority() ? COMPLETE : partitionIds[0];
+        return isMajorityReachable() ? COMPLETE : partitionIds[0];
     }
 
     @Override
-    public boolean hearsMajority() {
+    public boolean isMajorityReachable() {
         Set<Integer> all = nodes.get();
-        return 2 * all.stream().filter(this::hears).count() > all.size();
+        return 2 * all.stream().filter(this::isReachable).count() > all.size();
     }
 
     /** Returns true if a node is unheard, although its process is not known to have exited. */
-    public boolean isNodeSilent() {
-        return nodes.get().stream().anyMatch(node -> !hears(node) && !heartbeats.hasEnded(node));
+    public boolean isAnyNodeUnresponsive() {
+        return nodes.get().stream()
+                .anyMatch(node -> !isReachable(node) && !heartbeats.hasEnded(node));
     }
 
     @Override
-    public List<Integer> heardNodes() {
-        return nodes.get().stream().filter(this::hears).toList();
+    public List<Integer> reachableNodes() {
+        return nodes.get().stream().filter(this::isReachable).toList();
     }
 
     @Override
-    public boolean hearsLeader(int partitionId) {
-        return hears(known.heardLeaderOf(partitionId));
+    public boolean isLeaderReachable(int partitionId) {
+        return isReachable(known.reachableLeaderOf(partitionId));
     }
 
-    public boolean hears(int node) {
-        return node == ownNode || (node != ReplicaStateTable.NOBODY && heartbeats.isHeard(node));
+    public boolean isReachable(int node) {
+        return node == ownNode
+                || (node != ReplicaStateTable.NOBODY && heartbeats.isReachable(node));
     }
 
     /**
@@ -116,17 +118,18 @@ public final class ClusterConnectivity implements LeaderConnectivity {
      * running, because they may be partitioned from this node only.
      */
     private boolean mayHaveLeader(int partitionId) {
-        List<Member> voters = known.viewOf(partitionId).voters();
+        List<Member> voters = known.replicaStateOf(partitionId).voters();
         long able = voters.stream().filter(voter -> mayVote(voter.node(), partitionId)).count();
         return voters.isEmpty() || 2 * able > voters.size();
     }
 
     private boolean mayVote(int node, int partitionId) {
-        return !heartbeats.hasEnded(node) && !(hears(node) && isOffline.test(node, partitionId));
+        return !heartbeats.hasEnded(node)
+                && !(isReachable(node) && isOffline.test(node, partitionId));
     }
 
     @Override
-    public Duration patience() {
+    public Duration isolationTimeout() {
         return timeout;
     }
 }

@@ -26,8 +26,8 @@ public final class FlappingDetector {
      * @param isNodeSilent whether a node is unheard, although its process is not known to have
      *     exited
      */
-    public boolean update(long nowNanos, boolean hearsMajority, boolean isNodeSilent) {
-        if (hearsMajority) {
+    public boolean checkFlapping(long nowNanos, boolean isMajorityReachable, boolean isNodeSilent) {
+        if (isMajorityReachable) {
             if (hasJoined && isIsolated && nowNanos - majorityNanos >= EXCLUSION_NANOS) {
                 isFlapping = true;
                 rejoinedNanos = nowNanos;
@@ -35,7 +35,7 @@ public final class FlappingDetector {
             hasJoined = true;
             majorityNanos = nowNanos;
         }
-        isIsolated = !hearsMajority;
+        isIsolated = !isMajorityReachable;
         isFlapping &= isNodeSilent && nowNanos - rejoinedNanos < HOLD_NANOS;
         return isFlapping;
     }

@@ -41,7 +41,7 @@ public final class HeartbeatMonitor {
     }
 
     /** Allows a longer silence of the nodes that match. Call before the first tick. */
-    public void tolerate(IntPredicate overloaded) {
+    public void extendTimeoutFor(IntPredicate overloaded) {
         isOverloaded = overloaded;
     }
 
@@ -58,17 +58,17 @@ public final class HeartbeatMonitor {
      * Handles a closed connection. If the node was responsive until now, its process has exited; a
      * frozen or partitioned node would have fallen silent first. Thread-safe.
      */
-    public void onGone(int node) {
+    public void onDisconnected(int node) {
         heardNanos.getAndUpdate(node, heard -> heard == SILENT ? SILENT : ENDED);
     }
 
     /** Returns true if a message from the node arrived recently. Thread-safe. */
-    public boolean isHeard(int node) {
+    public boolean isReachable(int node) {
         return isTime(heardNanos.get(node));
     }
 
     /** Returns true if the node's last message is recent and after {@code nanos}. Thread-safe. */
-    public boolean isHeardSince(int node, long nanos) {
+    public boolean isReachableSince(int node, long nanos) {
         long heard = heardNanos.get(node);
         return isTime(heard) && heard - nanos > 0;
     }

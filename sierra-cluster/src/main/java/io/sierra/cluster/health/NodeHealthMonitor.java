@@ -27,7 +27,7 @@ public final class NodeHealthMonitor {
     private static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final int ownNode;
-    private final IntPredicate hearsNode;
+    private final IntPredicate isNodeReachable;
     private final Consumer<Boolean> onDormancy;
     private final Consumer<Boolean> onOverload;
     private final Map<Integer, Health> states = new ConcurrentHashMap<>();
@@ -37,12 +37,12 @@ public final class NodeHealthMonitor {
 
     public NodeHealthMonitor(
             int ownNode,
-            IntPredicate hearsNode,
+            IntPredicate isNodeReachable,
             Consumer<Boolean> onDormancy,
             Consumer<Boolean> onOverload,
             long nowNanos) {
         this.ownNode = ownNode;
-        this.hearsNode = hearsNode;
+        this.isNodeReachable = isNodeReachable;
         this.onDormancy = onDormancy;
         this.onOverload = onOverload;
         this.problemNanos = nowNanos;
@@ -65,12 +65,12 @@ public final class NodeHealthMonitor {
         return stateOf(node) == Health.OVERLOADED;
     }
 
-    private boolean hearsOverloadedNode() {
+    private boolean hasReachableOverloadedNode() {
         return states.keySet().stream().anyMatch(node -> isOverloaded(node) && hears(node));
     }
 
     private boolean hears(int node) {
-        return node == ownNode || hearsNode.test(node);
+        return node == ownNode || isNodeReachable.test(node);
     }
 
     /**
@@ -95,7 +95,7 @@ public final class NodeHealthMonitor {
             allowsDormancy = !allowsDormancy;
             onDormancy.accept(allowsDormancy);
         }
-        if (isAnyOverloaded != hearsOverloadedNode()) {
+        if (isAnyOverloaded != hasReachableOverloadedNode()) {
             isAnyOverloaded = !isAnyOverloaded;
             onOverload.accept(isAnyOverloaded);
         }

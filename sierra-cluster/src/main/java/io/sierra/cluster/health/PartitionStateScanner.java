@@ -1,8 +1,8 @@
 package io.sierra.cluster.health;
 
 import io.sierra.cluster.remote.PartitionMetadataCache;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.status.ClusterStatus;
 import java.util.Collections;
 import java.util.List;
@@ -56,8 +56,8 @@ public final class PartitionStateScanner {
         return voters;
     }
 
-    /** Returns the {@link #conflicts} at the last scan. */
-    public List<ClusterStatus.Conflict> diverged() {
+    /** Returns the {@link #currentConflicts} at the last scan. */
+    public List<ClusterStatus.Conflict> lastScanConflicts() {
         return diverged;
     }
 
@@ -79,16 +79,16 @@ public final class PartitionStateScanner {
 
     public void scan() {
         voters = known.allVoters();
-        diverged = conflicts();
+        diverged = currentConflicts();
         long lag = ownLag();
-        lags.set(ownNode, lag);
+        lags.setLag(ownNode, lag);
         isLagging = lag != 0; // includes an unknown lag
     }
 
     /** Returns the current divergences of the local replicas. Thread-safe. */
-    public List<ClusterStatus.Conflict> conflicts() {
+    public List<ClusterStatus.Conflict> currentConflicts() {
         return IntStream.range(0, partitionCount)
-                .mapToObj(id -> table.viewOf(id).conflict())
+                .mapToObj(id -> table.replicaStateOf(id).conflict())
                 .filter(Objects::nonNull)
                 .toList();
     }
@@ -97,8 +97,8 @@ public final class PartitionStateScanner {
     private long ownLag() {
         long lag = 0;
         for (int id = 0; id < partitionCount; id++) {
-            if (known.isHere(id)) {
-                ReplicaStateSnapshot view = known.viewOf(id);
+            if (known.isLocalVoter(id)) {
+                ReplicaStateView view = known.replicaStateOf(id);
                 if (view.leader() == null) {
                     return ReplicationLagTracker.UNKNOWN;
                 }

@@ -13,22 +13,22 @@ public final class ReplicationLagTracker {
     public ReplicationLagTracker(int maxNodes) {
         this.lags = new AtomicLongArray(maxNodes);
         for (int node = 0; node < maxNodes; node++) {
-            set(node, UNKNOWN);
+            setLag(node, UNKNOWN);
         }
     }
 
-    public void set(int node, long lag) {
+    public void setLag(int node, long lag) {
         lags.set(node, lag);
     }
 
     /** Returns the lag of a node, or {@link #UNKNOWN}. */
-    public long get(int node) {
+    public long lagOf(int node) {
         return lags.get(node);
     }
 
     /** Returns the lag of a node; null if unknown. */
-    public @Nullable Long of(int node) {
-        long lag = get(node);
+    public @Nullable Long lagOrNull(int node) {
+        long lag = lagOf(node);
         return lag == UNKNOWN ? null : (Long) lag;
     }
 }

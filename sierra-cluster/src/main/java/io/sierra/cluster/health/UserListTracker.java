@@ -35,7 +35,7 @@ public final class UserListTracker {
 
     private final int ownNode;
     private final Supplier<Set<Integer>> nodes;
-    private final IntPredicate isHeard;
+    private final IntPredicate isReachable;
     private final Runnable sendHeartbeats;
     private final Duration bound;
     private final LongSupplier nanoClock;
@@ -63,20 +63,20 @@ public final class UserListTracker {
     public UserListTracker(
             int ownNode,
             Supplier<Set<Integer>> nodes,
-            IntPredicate isHeard,
+            IntPredicate isReachable,
             Runnable sendHeartbeats,
             Duration bound,
             LongSupplier nanoClock) {
         this.ownNode = ownNode;
         this.nodes = nodes;
-        this.isHeard = isHeard;
+        this.isReachable = isReachable;
         this.sendHeartbeats = sendHeartbeats;
         this.bound = bound.compareTo(MIN_BOUND) < 0 ? MIN_BOUND : bound;
         this.nanoClock = nanoClock;
         this.confirmedNanos = new AtomicLong(nanoClock.getAsLong() - this.bound.toNanos());
     }
 
-    public Duration bound() {
+    public Duration maxStaleness() {
         return bound;
     }
 
@@ -113,7 +113,7 @@ public final class UserListTracker {
 
     /** Confirms this node's list as far as the reports allow. Call several times per second. */
     public void onTick() {
-        reporting.removeIf(isHeard.negate()::test);
+        reporting.removeIf(isReachable.negate()::test);
         long now = nanoClock.getAsLong();
         long version = ownVersion;
         if (version < 0) {
@@ -134,7 +134,7 @@ public final class UserListTracker {
      * Call before a read barrier on the list's partition starts. Run the result once the barrier
      * has succeeded and this node has applied the list.
      */
-    public Runnable confirmationOfBarrier() {
+    public Runnable beginBarrierConfirmation() {
         long startNanos = nanoClock.getAsLong();
         return () -> confirm(startNanos);
     }
@@ -149,10 +149,10 @@ public final class UserListTracker {
     }
 
     /** Returns true if a node's events can arrive again, but its version has not arrived yet. */
-    public boolean awaitsReport() {
+    public boolean isAwaitingVersionReport() {
         return nodes.get().stream()
-                .anyMatch(
-                        node -> node != ownNode && isHeard.test(node) && !reporting.contains(node));
+                .anyMatch(node ->
+                        node != ownNode && isReachable.test(node) && !reporting.contains(node));
     }
 
     /** Returns true if the heartbeats have failed to confirm the list for half of the bound. */
@@ -176,7 +176,7 @@ public final class UserListTracker {
         }
         Report report = reports.get(node);
         return report != null
-                && isHeard.test(node)
+                && isReachable.test(node)
                 && (report.version >= version || report.version == UNTRACKED);
     }
 }

@@ -46,7 +46,7 @@ public final class ClusterAdmin implements TopologyAdmin {
     private final TopologyPlanner planner;
     private final ProtocolVersionAgreement protocols;
     private final PartitionMetadataCache known;
-    private final Supplier<MembershipSnapshot> nodes;
+    private final Supplier<MembershipView> nodes;
     private final Runnable reconcile;
 
     /** Creates an instance that calls {@code reconcile} on the thread after each change. */
@@ -58,7 +58,7 @@ public final class ClusterAdmin implements TopologyAdmin {
             TopologyAgreement topology,
             ProtocolVersionAgreement protocols,
             PartitionMetadataCache known,
-            Supplier<MembershipSnapshot> nodes,
+            Supplier<MembershipView> nodes,
             Runnable reconcile) {
         this.options = options;
         this.partitionCount = partitionCount;
@@ -97,18 +97,18 @@ public final class ClusterAdmin implements TopologyAdmin {
     }
 
     @Override
-    public boolean isConfirmed(int protocol) throws IOException {
+    public boolean isProtocolConfirmed(int protocol) throws IOException {
         return thread.call(() -> protocols.includes(protocol));
     }
 
     @Override
-    public boolean hasDrillPeer() throws IOException {
+    public boolean hasPeerInRestoreDrill() throws IOException {
         return thread.call(() ->
-                membership.known().stream()
+                membership.knownNodes().stream()
                         .filter(membership::isMember)
                         .anyMatch(node ->
                                 RestoreMarkerPropagator.hasLocalDrillMark(
-                                        membership.helloOf(node))));
+                                        membership.handshakeOf(node))));
     }
 
     @Override
@@ -116,7 +116,8 @@ public final class ClusterAdmin implements TopologyAdmin {
         return planOf(
                 thread.call(() -> {
                     checkResize(nodeCount);
-                    return planner.planResize(new Wanted(nodeCount, options.copiesOn(nodeCount)));
+                    return planner.planResize(
+                            new Wanted(nodeCount, options.effectiveReplicationFactor(nodeCount)));
                 }));
     }
 
@@ -135,13 +136,13 @@ public final class ClusterAdmin implements TopologyAdmin {
     }
 
     @Override
-    public Plan planCells() throws IOException {
+    public Plan planCellMigration() throws IOException {
         return planOf(thread.call(this::topologyWithCells));
     }
 
     @Override
-    public void moveIntoCells() throws IOException {
-        await(beginMoveIntoCells(), "the move into cells");
+    public void migrateToCells() throws IOException {
+        await(beginCellMigration(), "the move into cells");
     }
 
     private static void await(Future<Boolean> outcome, String change) throws IOException {
@@ -174,27 +175,27 @@ public final class ClusterAdmin implements TopologyAdmin {
         return attempt.run();
     }
 
-    /** Starts a removal; see {@link TopologyAgreement#outcomeOf}. */
+    /** Starts a removal; see {@link TopologyAgreement#whenAgreed}. */
     public Future<Boolean> beginRemoval(int node) throws IOException {
         return thread.call(() -> {
             topology.apply(topologyWithout(node));
             reconcile.run();
-            return topology.outcomeOf(step -> !step.zones().containsKey(node));
+            return topology.whenAgreed(step -> !step.zones().containsKey(node));
         });
     }
 
-    /** Starts the move into cells; see {@link TopologyAgreement#outcomeOf}. */
-    public Future<Boolean> beginMoveIntoCells() throws IOException {
+    /** Starts the move into cells; see {@link TopologyAgreement#whenAgreed}. */
+    public Future<Boolean> beginCellMigration() throws IOException {
         return thread.call(() -> {
             topology.apply(topologyWithCells());
             reconcile.run();
-            return topology.outcomeOf(Topology.Step::hasCells);
+            return topology.whenAgreed(Topology.Step::hasCells);
         });
     }
 
     private Topology topologyWithCells() throws IOException {
         checkNotFenced();
-        return planner.planCells();
+        return planner.planCellMigration();
     }
 
     private Plan planOf(Topology planned) {
@@ -215,14 +216,16 @@ public final class ClusterAdmin implements TopologyAdmin {
         checkNotFenced();
         List<List<Integer>> voters =
                 IntStream.range(0, partitionCount)
-                        .mapToObj(
-                                id -> known.viewOf(id).voters().stream().map(Member::node).toList())
+                        .mapToObj(id ->
+                                known.replicaStateOf(id).voters().stream()
+                                        .map(Member::node)
+                                        .toList())
                         .toList();
         return planner.planRemoval(
                 node,
                 Math.max(2, options.replicationFactor()),
                 voters,
-                id -> known.heardLeaderOf(id) != ReplicaStateTable.NOBODY);
+                id -> known.reachableLeaderOf(id) != ReplicaStateTable.NOBODY);
     }
 
     /** Throws if the cluster cannot be resized. Call on the {@link ClusterThread}. */

@@ -124,7 +124,7 @@ public final class ClusterManager {
     /** Whether {@link #broadcastUrgent} is scheduled; bucket threads check after each batch. */
     private final AtomicBoolean isBroadcastDue = new AtomicBoolean();
 
-    @Published private volatile MembershipSnapshot nodes;
+    @Published private volatile MembershipView nodes;
 
     private final TargetVotersUpdater targets;
     private Map<Integer, Long> fullNodes = Map.of();
@@ -180,7 +180,7 @@ public final class ClusterManager {
         this.transport = components.transport;
         this.table = components.table;
         this.remote = components.remote;
-        this.known = remote.known();
+        this.known = remote.metadataCache();
         this.replicas = components.replicas;
         this.monitors = components.monitors;
         this.components = components;
@@ -190,7 +190,10 @@ public final class ClusterManager {
         this.membership = restoreMembership(identity, layout);
         this.targets =
                 new TargetVotersUpdater(
-                        partitioning.partitionCount(), membership, table, replicas::setTargets);
+                        partitioning.partitionCount(),
+                        membership,
+                        table,
+                        replicas::setTargetVoters);
         this.protocols = new ProtocolVersionAgreement(device);
         this.features = newFeatureActivator(membership);
         this.topology = new TopologyAgreement(membership, device, zone, features::enable);
@@ -214,8 +217,8 @@ public final class ClusterManager {
         handshakes.announce();
         updateAdmission();
         this.nodes = snapshotNodes();
-        known.removed().load(device, identity.clusterId());
-        known.assignBy(this::isAssigned);
+        known.removedReplicas().load(device, identity.clusterId());
+        known.setAssignmentPredicate(this::isAssigned);
         this.cleaner = new ReplicaCleaner(store, device, known, replicas, cleanupDelay);
     }
 
@@ -313,18 +316,18 @@ public final class ClusterManager {
                 topology,
                 protocols,
                 known,
-                this::nodes,
+                this::membershipView,
                 this::reconcile);
     }
 
     private void applyStoredState(NodeIdentity identity) throws IOException {
-        membership.onLostDisks(LostDisks.read(device));
-        if (membership.topology().involvesCells()) {
+        membership.addLostDisks(LostDisks.read(device));
+        if (membership.topology().hasEverUsedCells()) {
             store.addFeature(
                     FormatFeatures.CELLS); // a repair may have rebuilt meta.json without it
         }
         if (identity.clusterId() != null || !isEmpty) {
-            features.onStore();
+            features.publishStoreFeatures();
         }
         resizes.logIgnoredNodeCount();
     }
@@ -335,24 +338,24 @@ public final class ClusterManager {
     }
 
     /** Resumes an interrupted bootstrap of the partitions. Call before the transport starts. */
-    public void resumeFounding() {
+    public void resumeBootstrap() {
         if (membership.identity().isFounding()) {
             replicas.bootstrap(serveFrom());
         }
     }
 
     public void startTicks() {
-        thread.repeat(this::onTick, TICK_MILLIS);
+        thread.scheduleWithFixedDelay(this::onTick, TICK_MILLIS);
     }
 
     // ---- Callable from any thread
 
-    public MembershipSnapshot nodes() {
+    public MembershipView membershipView() {
         return nodes;
     }
 
     /** Returns true if the node has no events and has not joined a cluster. */
-    public boolean isBlank() {
+    public boolean isEmptyAndUnjoined() {
         return isEmpty && nodes.clusterId() == null;
     }
 
@@ -367,7 +370,7 @@ public final class ClusterManager {
     }
 
     public List<ClusterStatus.Conflict> conflicts() {
-        return partitions.conflicts();
+        return partitions.currentConflicts();
     }
 
     public void onProtocolAgreement(byte[] message) {
@@ -422,16 +425,20 @@ public final class ClusterManager {
         });
     }
 
-    public void onOtherLayout(Consumer<Handshake.Layout> listener) {
+    public void setLayoutMismatchListener(Consumer<Handshake.Layout> listener) {
         thread.execute(() -> onOtherLayout = listener);
     }
 
-    public void onHello(int node, long incarnation, byte[] hello) {
+    public void onHandshake(int node, long incarnation, byte[] hello) {
         thread.execute(() -> {
             try {
                 Handshake decoded = Handshake.decode(hello);
                 processes.onHello(
-                        node, incarnation, hello, decoded, TopologyAgreement.reportIn(hello));
+                        node,
+                        incarnation,
+                        hello,
+                        decoded,
+                        TopologyAgreement.decodeHealthReport(hello));
                 link(node, incarnation);
                 reconcileMembership();
             } catch (IOException e) {
@@ -440,7 +447,7 @@ public final class ClusterManager {
         });
     }
 
-    public void onGone(int node, long incarnation) {
+    public void onNodeDown(int node, long incarnation) {
         thread.execute(() -> {
             processes.onGone(node, incarnation);
             link(node, /* renewed= */ 0);
@@ -458,7 +465,7 @@ public final class ClusterManager {
     }
 
     /** Handles a leader's report that this node's disk has lost acknowledged data. */
-    public void onLostData(long incarnation) {
+    public void onDataLossReported(long incarnation) {
         thread.execute(() -> beginIncarnationAfter(incarnation));
     }
 
@@ -479,24 +486,25 @@ public final class ClusterManager {
             ticks++;
             if (ticks % TICKS_PER_REVIEW == 0) {
                 handshakes.announceIfChanged();
-                known.review(now);
-                known.removed().save(device, nodes.clusterId());
+                known.expireStaleMetadata(now);
+                known.removedReplicas().save(device, nodes.clusterId());
                 if (admission.fence() == null) {
-                    cleaner.review(now, membership.identity(), nodes.placement());
+                    cleaner.startDueRemovals(now, membership.identity(), nodes.placement());
                 }
             }
             if (ticks % TICKS_PER_RECONCILE == 0) {
                 checkCluster(now);
             }
-            if (ticks % TICKS_PER_METADATA == 0 && replicas.isAnyStalled(options.patience())) {
+            if (ticks % TICKS_PER_METADATA == 0
+                    && replicas.isAnyBucketStalled(options.patience())) {
                 // also poll partitions that a full disk has stalled
                 IntStream.range(0, partitioning.partitionCount())
                         .filter(id -> isStalled(id))
-                        .forEach(id -> components.readIndex.find(id, (_, _) -> {}));
+                        .forEach(id -> components.readIndex.requestReadIndex(id, (_, _) -> {}));
             }
             if (ticks % TICKS_PER_ERASURES == 0
                     || (ticks % TICKS_PER_RECONCILE == 0 && ticks < metadataUntil)) {
-                components.erasures.followLeftCopies();
+                components.erasures.fetchTombstonesForFormerReplicas();
             }
             if (ticks % TICKS_PER_HELLO == 0) {
                 if (!monitors.health().allowsDormancy()) {
@@ -513,7 +521,7 @@ public final class ClusterManager {
     private void sendPeriodicMessages(long now) {
         var _ = PerThreadMessageBatch.begin();
         try {
-            boolean hasSentHeartbeats = monitors.heartbeats().onTick(now, membership.known());
+            boolean hasSentHeartbeats = monitors.heartbeats().onTick(now, membership.knownNodes());
             monitors.userList().onTick();
             // By the clock, because metadata expires even if the ticks are late.
             if (now - metadataDueNanos >= 0
@@ -537,9 +545,9 @@ public final class ClusterManager {
                 .onTick(
                         now,
                         partitions.voters(),
-                        components.availability.hearsAllLeaders()
+                        components.availability.areAllLeadersReachable()
                                 && offline.isEmpty()
-                                && !replicas.isAnyStalled(NodeHealthMonitor.STALL_TIMEOUT),
+                                && !replicas.isAnyBucketStalled(NodeHealthMonitor.STALL_TIMEOUT),
                         replicas.isOverloaded());
 
         boolean isPolling = components.offlineReplicas.review(now, nodes.running());
@@ -553,14 +561,15 @@ public final class ClusterManager {
 
         // Diverged partitions are read remotely, so polling is the only way to see new events.
         partitions
-                .diverged()
-                .forEach(found -> components.readIndex.find(found.partition(), (_, _) -> {}));
+                .lastScanConflicts()
+                .forEach(found ->
+                        components.readIndex.requestReadIndex(found.partition(), (_, _) -> {}));
     }
 
     private Set<Integer> offlinePartitions() {
         Set<Integer> found = new TreeSet<>();
         for (int id = 0; id < partitioning.partitionCount(); id++) {
-            if (store.failureOf(id) != null || isStalled(id) || known.isInConflict(id)) {
+            if (store.failureOf(id) != null || isStalled(id) || known.hasDiverged(id)) {
                 found.add(id);
             }
         }
@@ -568,7 +577,7 @@ public final class ClusterManager {
     }
 
     private boolean isStalled(int partitionId) {
-        return replicas.stallOf(partitioning.bucketOf(partitionId), options.patience()) != null;
+        return replicas.stallReason(partitioning.bucketOf(partitionId), options.patience()) != null;
     }
 
     private void broadcastUrgent() {
@@ -580,7 +589,7 @@ public final class ClusterManager {
 
     /** Returns the voters needed before clients are served; 0 if the store already has data. */
     private int serveFrom() {
-        return isEmpty ? membership.wanted().replicationFactor() : 0;
+        return isEmpty ? membership.targetSize().replicationFactor() : 0;
     }
 
     /**
@@ -592,32 +601,32 @@ public final class ClusterManager {
         PeerProcess before = processes.chosen(node);
         PeerProcess next = node == options.nodeIndex() ? null : processes.choose(node);
         if (before != null && (next == null || next.id() != before.id())) {
-            handleGone(node, before.id());
+            handleNodeDown(node, before.id());
         }
         if (next != null && (before == null || next.id() != before.id() || next.id() == renewed)) {
-            transport.select(node, next.id());
+            transport.selectIncarnation(node, next.id());
             try {
-                handleHello(node, next.id(), topology.decode(node, next.handshake()));
+                handleHandshake(node, next.id(), topology.decodeHandshake(node, next.handshake()));
             } catch (IOException e) {
                 throw new UncheckedIOException(e); // the handshake has been decoded before
             }
         }
     }
 
-    private void handleGone(int node, long incarnation) {
+    private void handleNodeDown(int node, long incarnation) {
         LOG.info("node {} left the cluster", node);
-        membership.onGone(node, incarnation);
+        membership.onNodeDown(node, incarnation);
         admission.admit(node);
         targets.invalidate();
-        monitors.lags().set(node, ReplicationLagTracker.UNKNOWN);
-        monitors.heartbeats().onGone(node);
-        replicas.onNodeGone(node);
-        components.router.onGone(node);
+        monitors.lags().setLag(node, ReplicationLagTracker.UNKNOWN);
+        monitors.heartbeats().onDisconnected(node);
+        replicas.onNodeDown(node);
+        components.router.onNodeDown(node);
     }
 
-    private void handleHello(int node, long incarnation, Handshake hello) {
+    private void handleHandshake(int node, long incarnation, Handshake hello) {
         boolean isNew = !membership.isUp(node);
-        if (isNew || hello.changesTargets(membership.helloOf(node))) {
+        if (isNew || hello.affectsPlacement(membership.handshakeOf(node))) {
             targets.invalidate();
         }
         boolean isCompatible = handshakes.onHello(node, incarnation, hello);
@@ -625,8 +634,8 @@ public final class ClusterManager {
             admission.admitAll();
         }
         admission.admit(node);
-        Wanted wanted = membership.wanted();
-        boolean knowsSameResize = hello.resize().equals(membership.resize());
+        Wanted wanted = membership.targetSize();
+        boolean knowsSameResize = hello.resize().equals(membership.resizeRequest());
         if (isNew && isCompatible && knowsSameResize && !hello.wanted().equals(wanted)) {
             LOG.info(
                     "node {} has {}, but this node has {}: partitions will not be rebalanced until"
@@ -639,12 +648,12 @@ public final class ClusterManager {
 
     private final class FeaturePeers implements StorageFeatureActivator.Peers {
         @Override
-        public boolean isHeard(int node) {
-            return monitors.heartbeats().isHeard(node);
+        public boolean isReachable(int node) {
+            return monitors.heartbeats().isReachable(node);
         }
 
         @Override
-        public void onKnowledge() {
+        public void announceFeatures() {
             admission.admitAll();
             handshakes.announce();
         }
@@ -657,13 +666,13 @@ public final class ClusterManager {
     }
 
     private void onAdmissionChanged(int node, boolean isAdmitted) {
-        remote.onNode(node, isAdmitted);
+        remote.onNodeStatusChanged(node, isAdmitted);
         targets.invalidate();
         metadataUntil = ticks + TICKS_AFTER_JOIN;
     }
 
     private void addLostDisks(LostDisks disks) throws IOException {
-        membership.onLostDisks(disks);
+        membership.addLostDisks(disks);
         admission.admitAll();
         targets.invalidate();
         reconcile();
@@ -676,8 +685,8 @@ public final class ClusterManager {
         if (disks.members().isEmpty()) {
             return;
         }
-        for (int node : membership.known()) {
-            Handshake hello = Objects.requireNonNull(membership.helloOf(node));
+        for (int node : membership.knownNodes()) {
+            Handshake hello = Objects.requireNonNull(membership.handshakeOf(node));
             if (ticks % TICKS_PER_METADATA == 0 || disks.contains(node, hello.incarnation())) {
                 var _ =
                         transport.send(
@@ -698,37 +707,39 @@ public final class ClusterManager {
     private void reconcileMembership() {
         UUID joined = processes.clusterToJoin();
         if (joined != null) {
-            changeIdentity(membership.identity().in(joined, /* founding= */ false));
+            changeIdentity(membership.identity().withCluster(joined, /* founding= */ false));
         }
         updateAdmission();
         announceLostDisks();
-        switch (admission.fence() == null ? membership.step() : Membership.Step.NONE) {
+        switch (admission.fence() == null ? membership.nextBootstrapStep() : Membership.Step.NONE) {
             case NONE -> {}
             case BEGIN_WITH_DATA, BEGIN_EMPTY -> {
                 changeIdentity(
-                        membership.identity().in(runtime.randomUuid(), /* founding= */ true));
+                        membership
+                                .identity()
+                                .withCluster(runtime.randomUuid(), /* founding= */ true));
                 replicas.bootstrap(serveFrom());
             }
         }
-        Handshake.Layout other = membership.layoutToTake();
+        Handshake.Layout other = membership.layoutToAdopt();
         if (other != null) {
             onOtherLayout.accept(other);
         }
         restore.update();
         resizes.adoptLatestRequest();
-        if (topology.update()) {
+        if (topology.adoptLatestTopology()) {
             targets.invalidate();
             handshakes.announce();
         }
         resizes.adoptLatestSize();
-        features.update();
+        features.syncFeatures();
         agreeOnProtocol();
 
         updateFullNodes();
         ReplicaPlacement before = nodes.placement();
         nodes = snapshotNodes();
         if (nodes.placement() != before) {
-            known.assignBy(this::isAssigned);
+            known.setAssignmentPredicate(this::isAssigned);
         }
         endFounding();
     }
@@ -740,8 +751,8 @@ public final class ClusterManager {
         }
         Map<Integer, Integer> live =
                 new HashMap<>(Map.of(options.nodeIndex(), ProtocolVersionRange.OWN.newest()));
-        for (int node : membership.known()) {
-            Handshake hello = membership.helloOf(node);
+        for (int node : membership.knownNodes()) {
+            Handshake hello = membership.handshakeOf(node);
             if (hello != null && membership.isUp(node) && membership.isMember(node)) {
                 live.put(node, hello.protocol().newest());
             }
@@ -751,9 +762,9 @@ public final class ClusterManager {
         int count = membership.size().nodeCount();
         membership
                 .topology()
-                .nodesAt(
+                .nodesForClusterSize(
                         count == 0 && partitions.voters().isEmpty()
-                                ? membership.wanted().nodeCount()
+                                ? membership.targetSize().nodeCount()
                                 : count)
                 .forEach(required::add);
         protocols.update(clusterId, live, required);
@@ -769,13 +780,13 @@ public final class ClusterManager {
 
     /** Propagates which disks are full, so that leadership moves to nodes with free space. */
     private void updateFullNodes() {
-        if (handshakes.own().room().isFull() != replicas.lackRoom()) {
+        if (handshakes.own().room().isFull() != replicas.isAnyBucketReadOnly()) {
             handshakes.announce();
         }
-        Map<Integer, Long> full = membership.fullNodes(handshakes.own().room());
+        Map<Integer, Long> full = membership.freeBytesOfFullNodes(handshakes.own().room());
         if (!full.equals(fullNodes)) {
             fullNodes = full;
-            replicas.setFullNodes(full);
+            replicas.setDiskFullNodes(full);
         }
     }
 
@@ -785,14 +796,14 @@ public final class ClusterManager {
             if (membership.identity().clusterId() == null && cluster != null) {
                 // Without this file, ClusterSize.read would assume the configured size.
                 membership.size().write(device);
-                ResizeRequest.forget(device);
+                ResizeRequest.delete(device);
                 if (!identity.isFounding()) {
                     handshakes.takeMarksOf(cluster);
                 }
                 if (isEmpty) {
-                    store.setFeatures(membership.featuresIn(cluster));
+                    store.setFeatures(membership.featuresRequiredToJoin(cluster));
                 }
-                features.onStore();
+                features.publishStoreFeatures();
             }
             identity.write(device);
         } catch (IOException e) {
@@ -802,7 +813,7 @@ public final class ClusterManager {
                     e);
             return;
         }
-        membership.onIdentity(identity);
+        membership.setIdentity(identity);
         nodes = snapshotNodes();
         targets.invalidate();
         LOG.info("this node belongs to cluster {}", identity.clusterId());
@@ -851,10 +862,10 @@ public final class ClusterManager {
         NodeIdentity identity = membership.identity();
         Member self = new Member(identity.nodeIndex(), identity.incarnation());
         return IntStream.range(0, partitioning.partitionCount())
-                .allMatch(id -> table.viewOf(id).isBegunBy(self));
+                .allMatch(id -> table.replicaStateOf(id).isBootstrappedBy(self));
     }
 
-    private MembershipSnapshot snapshotNodes() {
+    private MembershipView snapshotNodes() {
         return reporter.snapshot(partitions.voters(), fullNodes.keySet());
     }
 }

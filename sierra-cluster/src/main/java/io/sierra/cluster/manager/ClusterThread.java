@@ -28,7 +28,7 @@ public class ClusterThread {
     /** Set while the node is being constructed. */
     private @Nullable ScheduledFuture<?> tick;
 
-    public void repeat(Runnable task, long delayMillis) {
+    public void scheduleWithFixedDelay(Runnable task, long delayMillis) {
         tick =
                 executor.scheduleWithFixedDelay(
                         task, delayMillis, delayMillis, TimeUnit.MILLISECONDS);

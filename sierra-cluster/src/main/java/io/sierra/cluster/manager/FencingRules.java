@@ -46,7 +46,7 @@ final class FencingRules {
 
         boolean isMajority(Predicate<PeerProcess> counts) {
             Handshake hello = processes.getFirst().hello();
-            int size = hello.size().agreedOr(hello.wanted()).nodeCount();
+            int size = hello.size().agreedSizeOrElse(hello.wanted()).nodeCount();
             return 2 * processes.stream().filter(counts).map(PeerProcess::node).distinct().count()
                     > size;
         }
@@ -94,7 +94,7 @@ final class FencingRules {
      */
     @Nullable FencingReason of(PeerProcess own, boolean canCommit) {
         NodeIdentity self = membership.identity();
-        if (membership.step() == Membership.Step.BEGIN_WITH_DATA
+        if (membership.nextBootstrapStep() == Membership.Step.BEGIN_WITH_DATA
                 && self.nodeIndex() != 0
                 && !isRecovered) {
             return new FencingReason(
@@ -129,7 +129,8 @@ final class FencingRules {
                 continue;
             }
             for (Claim claim : report.claims()) {
-                if (claim.verdict() == Verdict.REJECTED && claim.isOf(own.node(), own.hello())) {
+                if (claim.verdict() == Verdict.REJECTED
+                        && claim.refersTo(own.node(), own.hello())) {
                     return new FencingReason(
                             "the process at %s is node %d of this cluster. Stop this process"
                                     .formatted(claim.memberAddress(), own.node()));
@@ -152,17 +153,17 @@ final class FencingRules {
         }
         List<Side> sides = others.values().stream().map(Side::new).toList();
         hasSeenForeignQuorum |= sides.stream().anyMatch(Side::hasQuorum);
-        membership.known().stream()
-                .filter(node -> isForeign(Objects.requireNonNull(membership.helloOf(node))))
+        membership.knownNodes().stream()
+                .filter(node -> isForeign(Objects.requireNonNull(membership.handshakeOf(node))))
                 .forEach(foreign::add);
         if (foreign.isEmpty()) {
             return null;
         }
         Side side = new Side(Stream.concat(Stream.of(own), processes.members()).toList());
-        int nodeCount = membership.size().agreedOr(membership.wanted()).nodeCount();
+        int nodeCount = membership.size().agreedSizeOrElse(membership.targetSize()).nodeCount();
         // A removed node that still runs must not give both sides a majority.
         long members =
-                membership.topology().nodesAt(nodeCount).stream()
+                membership.topology().nodesForClusterSize(nodeCount).stream()
                         .filter(node -> node == own.node() || membership.isMember(node))
                         .count();
         if (2 * members > nodeCount) {
@@ -177,7 +178,7 @@ final class FencingRules {
     }
 
     private boolean isForeign(Handshake hello) {
-        return membership.cluster().isForeign(hello);
+        return membership.clusterIdentity().isFromOtherCluster(hello);
     }
 
     private FencingReason fenceBy(Set<Integer> nodes, String circumstance) {

@@ -44,7 +44,7 @@ final class HandshakeExchange {
     private final long startedAtMillis;
 
     /** By node, the last logged reason for its incompatibility. */
-    private final Map<Integer, String> refusals = new HashMap<>();
+    private final Map<Integer, String> rejections = new HashMap<>();
 
     private @Nullable Handshake announced;
     private NodeHealthReport report = NodeHealthReport.NONE;
@@ -83,7 +83,7 @@ final class HandshakeExchange {
     void announce() {
         announced = hello();
         sentReport = report;
-        transport.announce(topology.encode(announced, report));
+        transport.setHandshake(topology.encodeHandshake(announced, report));
     }
 
     /** Sets the report, and announces it at once if it can fence or release a process. */
@@ -104,7 +104,7 @@ final class HandshakeExchange {
     }
 
     private Handshake hello() {
-        boolean isFull = replicas.lackRoom();
+        boolean isFull = replicas.isAnyBucketReadOnly();
         Handshake.Room room = new Handshake.Room(0, 0, isFull);
         try {
             room = new Handshake.Room(device.usableBytes(), device.totalBytes(), isFull);
@@ -117,9 +117,9 @@ final class HandshakeExchange {
                 identity.clusterId(),
                 isEmpty,
                 layout,
-                membership.wanted(),
+                membership.targetSize(),
                 membership.size(),
-                membership.resize(),
+                membership.resizeRequest(),
                 startedAtMillis,
                 room,
                 options.address().getHostString() + ":" + options.address().getPort(),
@@ -131,7 +131,7 @@ final class HandshakeExchange {
     }
 
     private Handshake.Knowledge knowledge() {
-        Handshake.Knowledge features = membership.knowledge();
+        Handshake.Knowledge features = membership.announcedFeatures();
         Set<String> known = new TreeSet<>(features.known());
         known.addAll(marks.names());
         return new Handshake.Knowledge(known, features.needed());
@@ -143,8 +143,8 @@ final class HandshakeExchange {
      */
     void takeMarksOf(UUID cluster) throws IOException {
         marks.clear();
-        for (int node : membership.known()) {
-            Handshake hello = Objects.requireNonNull(membership.helloOf(node));
+        for (int node : membership.knownNodes()) {
+            Handshake hello = Objects.requireNonNull(membership.handshakeOf(node));
             if (cluster.equals(hello.clusterId())) {
                 marks.adopt(hello.knowledge().known());
             }
@@ -178,21 +178,21 @@ final class HandshakeExchange {
     /** Passes a handshake to the membership; returns false if the node is incompatible. */
     boolean onHello(int node, long incarnation, Handshake hello) {
         boolean isNew = !membership.isUp(node);
-        Handshake before = membership.helloOf(node);
+        Handshake before = membership.handshakeOf(node);
         boolean isOtherRelease = before == null || !before.release().equals(hello.release());
-        String refusal = membership.onHello(node, incarnation, hello);
-        if (refusal != null) {
-            if (!refusal.equals(refusals.put(node, refusal))) {
+        String rejection = membership.onHandshake(node, incarnation, hello);
+        if (rejection != null) {
+            if (!rejection.equals(rejections.put(node, rejection))) {
                 // An empty node may be about to adopt the layout of the cluster.
                 LOG.atLevel(hello.isEmpty() ? Level.WARN : Level.ERROR)
                         .log(
                                 "node {} at {} cannot take part in the cluster: {}",
                                 node,
                                 hello.address(),
-                                refusal);
+                                rejection);
             }
         } else {
-            refusals.remove(node);
+            rejections.remove(node);
             if (isNew) {
                 LOG.info("node {} joined the cluster at {}", node, hello.address());
             }
@@ -200,7 +200,7 @@ final class HandshakeExchange {
                 logOtherRelease(node, hello.release());
             }
         }
-        return refusal == null;
+        return rejection == null;
     }
 
     private void logOtherRelease(int node, SoftwareRelease other) {
@@ -212,8 +212,8 @@ final class HandshakeExchange {
                     other,
                     own,
                     other.protocol() < own.protocol()
-                            ? other.limitsBeside(own)
-                            : own.limitsBeside(other));
+                            ? other.describeMixedVersionLimits(own)
+                            : own.describeMixedVersionLimits(other));
         }
     }
 }

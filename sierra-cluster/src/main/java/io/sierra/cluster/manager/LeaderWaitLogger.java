@@ -19,25 +19,25 @@ final class LeaderWaitLogger {
     /** Interval of the warnings that follow the first report. */
     private static final long WARNING_SECONDS = 60;
 
-    private final IntPredicate hearsNode;
+    private final IntPredicate isNodeReachable;
     private final IntFunction<QuorumState> quorums;
     private final BiConsumer<Level, String> log;
     private long servingNanos;
     private long dueSeconds = FIRST_SECONDS;
 
     LeaderWaitLogger(
-            IntPredicate hearsNode,
+            IntPredicate isNodeReachable,
             IntFunction<QuorumState> quorums,
             BiConsumer<Level, String> log,
             long nowNanos) {
-        this.hearsNode = hearsNode;
+        this.isNodeReachable = isNodeReachable;
         this.quorums = quorums;
         this.log = log;
         this.servingNanos = nowNanos;
     }
 
     /** Logs a report if one is due. A fenced node has already logged its reason. */
-    void onTick(long nowNanos, MembershipSnapshot nodes, List<Integer> leaderless) {
+    void onTick(long nowNanos, MembershipView nodes, List<Integer> leaderless) {
         long seconds = TimeUnit.NANOSECONDS.toSeconds(nowNanos - servingNanos);
         if (leaderless.isEmpty() || nodes.fence() != null) {
             if (leaderless.isEmpty() && dueSeconds > FIRST_SECONDS) {
@@ -55,7 +55,7 @@ final class LeaderWaitLogger {
         }
     }
 
-    private String describe(MembershipSnapshot nodes, List<Integer> leaderless) {
+    private String describe(MembershipView nodes, List<Integer> leaderless) {
         if (nodes.clusterId() == null) {
             return nodes.missing().isEmpty()
                     ? "node 0 to form the cluster: see the log of node 0"
@@ -66,7 +66,7 @@ final class LeaderWaitLogger {
         List<Integer> silent =
                 nodes.members().stream()
                         .map(ClusterStatus.Member::index)
-                        .filter(node -> !hearsNode.test(node))
+                        .filter(node -> !isNodeReachable.test(node))
                         .toList();
         QuorumState quorum = quorums.apply(leaderless.getFirst());
         return "a leader of partition %d (%d partitions in total); %s"

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * Builds the immutable {@link MembershipSnapshot} through which other threads see the cluster's
- * members and their status. Confined to the {@link ClusterThread}.
+ * Builds the immutable {@link MembershipView} through which other threads see the cluster's members
+ * and their status. Confined to the {@link ClusterThread}.
  */
 final class MembershipReporter {
     private final int ownNode;
@@ -46,7 +46,7 @@ final class MembershipReporter {
         this.lags = lags;
     }
 
-    MembershipSnapshot snapshot(Set<Integer> voters, Set<Integer> fullNodes) {
+    MembershipView snapshot(Set<Integer> voters, Set<Integer> fullNodes) {
         List<ClusterStatus.Member> members = new ArrayList<>();
         Map<Integer, String> shownZones = new HashMap<>();
         for (int node : shownNodes(voters)) {
@@ -54,8 +54,8 @@ final class MembershipReporter {
             shownZones.put(node, topology.zoneOf(node));
         }
         FencingReason fence = admission.fence();
-        Wanted counts = membership.size().agreedOr(membership.wanted());
-        return new MembershipSnapshot(
+        Wanted counts = membership.size().agreedSizeOrElse(membership.targetSize());
+        return new MembershipView(
                 membership.identity().clusterId(),
                 counts.nodeCount(),
                 counts.replicationFactor(),
@@ -63,11 +63,12 @@ final class MembershipReporter {
                 topology.cells(),
                 members,
                 voters,
-                fence == null ? membership.missing() : List.of(),
+                fence == null ? membership.nodesBlockingBootstrap() : List.of(),
                 fence,
                 membership.placement(),
                 members.stream()
-                        .anyMatch(node -> node.takesPart() && !fullNodes.contains(node.index())),
+                        .anyMatch(
+                                node -> node.canParticipate() && !fullNodes.contains(node.index())),
                 admission.members(),
                 admission.duplicates());
     }
@@ -76,12 +77,13 @@ final class MembershipReporter {
     private List<Integer> shownNodes(Set<Integer> voters) {
         TreeSet<Integer> shown = new TreeSet<>(voters);
         shown.add(ownNode);
-        membership.known().stream().filter(membership::isUp).forEach(shown::add);
+        membership.knownNodes().stream().filter(membership::isUp).forEach(shown::add);
         int count = membership.size().nodeCount();
         shown.addAll(
                 membership
                         .topology()
-                        .nodesAt(count == 0 ? membership.wanted().nodeCount() : count));
+                        .nodesForClusterSize(
+                                count == 0 ? membership.targetSize().nodeCount() : count));
         return membership.topology().exists()
                 ? List.copyOf(shown)
                 : IntStream.rangeClosed(0, shown.last()).boxed().toList();
@@ -89,14 +91,14 @@ final class MembershipReporter {
 
     private ClusterStatus.Member statusOf(int node) {
         boolean isSelf = node == ownNode;
-        Handshake hello = isSelf ? handshakes.own() : membership.helloOf(node);
-        String refusal = membership.refusalOf(node);
+        Handshake hello = isSelf ? handshakes.own() : membership.handshakeOf(node);
+        String rejection = membership.rejectionReason(node);
         String fence = admission.fenceOf(node);
-        if (refusal == null && fence != null) {
-            refusal = isSelf ? fence : FencingReason.OF_OTHER_NODE + fence;
+        if (rejection == null && fence != null) {
+            rejection = isSelf ? fence : FencingReason.OF_OTHER_NODE + fence;
         }
         return hello == null
-                ? ClusterStatus.Member.unseen(node)
+                ? ClusterStatus.Member.placeholder(node)
                 : new ClusterStatus.Member(
                         node,
                         membership.isUp(node),
@@ -110,8 +112,8 @@ final class MembershipReporter {
                         membership.topology().excludes(node) ? 0 : hello.wanted().nodeCount(),
                         hello.wanted().replicationFactor(),
                         hello.protocol().newest(),
-                        isSelf ? (Long) 0L : clocks.aheadMillis(node),
-                        refusal == null || !membership.isUp(node) ? "" : refusal,
-                        lags.of(node));
+                        isSelf ? (Long) 0L : clocks.clockSkewMillis(node),
+                        rejection == null || !membership.isUp(node) ? "" : rejection,
+                        lags.lagOrNull(node));
     }
 }

@@ -9,7 +9,7 @@ import io.sierra.cluster.membership.QuorumState;
 import io.sierra.cluster.membership.ReplicaFaultReport;
 import io.sierra.cluster.partition.FencingReason;
 import io.sierra.cluster.remote.PartitionMetadataCache;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.status.DuplicateNodeProcess;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.ReplicaLogGapReport;
@@ -38,7 +38,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
     private final BrokenLinkDetector links;
     private final Supplier<String> stallReason;
     private final QuorumTracker quorums;
-    private final Supplier<MembershipSnapshot> snapshot;
+    private final Supplier<MembershipView> snapshot;
     private final CatchUpTracker catchUp;
     private final FlappingDetector flapping = new FlappingDetector();
     private final LeaderWaitLogger waits;
@@ -47,7 +47,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
     /** The partitions whose leader was not heard at the last tick. */
     private List<Integer> unheard;
 
-    private List<Integer> heardNodes = List.of();
+    private List<Integer> reachableNodes = List.of();
 
     public NodeAvailabilityMonitor(
             StoreEngine store,
@@ -58,7 +58,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
             ReadIndexClient readIndex,
             Supplier<String> stallReason,
             QuorumTracker quorums,
-            Supplier<MembershipSnapshot> snapshot,
+            Supplier<MembershipView> snapshot,
             ClusterThread thread,
             LongSupplier nanoClock) {
         this.thread = thread;
@@ -73,27 +73,28 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
         this.unheard = partitions().boxed().toList();
         this.waits =
                 new LeaderWaitLogger(
-                        connectivity::hears,
+                        connectivity::isReachable,
                         this::quorumOf,
                         (level, text) -> LOG.atLevel(level).log(text),
                         nanoClock.getAsLong());
         this.catchUp =
                 new CatchUpTracker(
                         store.partitioning().partitionCount(),
-                        connectivity::hearsLeader,
+                        connectivity::isLeaderReachable,
                         id ->
-                                known.isHere(id) && !known.offline().contains(id)
-                                        ? known.viewOf(id)
-                                        : ReplicaStateSnapshot.UNKNOWN,
-                        readIndex::find,
+                                known.isLocalVoter(id)
+                                                && !known.offlineReplicaRoutes().isOffline(id)
+                                        ? known.replicaStateOf(id)
+                                        : ReplicaStateView.UNKNOWN,
+                        readIndex::requestReadIndex,
                         this::replicatedEnd,
                         nanoClock);
     }
 
     private long replicatedEnd(int partitionId) {
         boolean isInUse =
-                known.isHere(partitionId)
-                        && !known.offline().contains(partitionId)
+                known.isLocalVoter(partitionId)
+                        && !known.offlineReplicaRoutes().isOffline(partitionId)
                         && stallReason().isEmpty();
         return isInUse ? store.reader().watermark(partitionId) : Long.MAX_VALUE;
     }
@@ -103,27 +104,30 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
      *
      * @param isSteady whether the partitions need no new check unless a node has come or gone
      */
-    void onTick(long nowNanos, MembershipSnapshot nodes, boolean isSteady) {
+    void onTick(long nowNanos, MembershipView nodes, boolean isSteady) {
 
         connectivity.onTick(nowNanos);
-        boolean hearsMajority = connectivity.hearsMajority();
-        List<Integer> heard = nodes.voters().stream().filter(connectivity::hears).toList();
-        if (isSteady && heard.equals(heardNodes)) {
-            catchUp.onSteadyTick(hearsMajority, unheard);
+        boolean isMajorityReachable = connectivity.isMajorityReachable();
+        List<Integer> heard = nodes.voters().stream().filter(connectivity::isReachable).toList();
+        if (isSteady && heard.equals(reachableNodes)) {
+            catchUp.onSteadyTick(isMajorityReachable, unheard);
         } else {
-            heardNodes = heard;
-            catchUp.onTick(hearsMajority);
-            unheard = partitions().filter(id -> !connectivity.hearsLeader(id)).boxed().toList();
+            reachableNodes = heard;
+            catchUp.onTick(isMajorityReachable);
+            unheard =
+                    partitions().filter(id -> !connectivity.isLeaderReachable(id)).boxed().toList();
         }
         waits.onTick(nowNanos, nodes, unheard);
         links.setFlapping(
-                nowNanos, flapping.update(nowNanos, hearsMajority, connectivity.isNodeSilent()));
+                nowNanos,
+                flapping.checkFlapping(
+                        nowNanos, isMajorityReachable, connectivity.isAnyNodeUnresponsive()));
         // A replica that is loading or offline misses its leader regardless of the network.
         List<Integer> missed = unheard.stream().filter(id -> store.failureOf(id) == null).toList();
         links.onTick(nowNanos, missed, unheard.isEmpty() && stallReason().isEmpty());
     }
 
-    boolean hearsAllLeaders() {
+    boolean areAllLeadersReachable() {
         return unheard.isEmpty();
     }
 
@@ -144,7 +148,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
 
     @Override
     public boolean hasAllPartitions() {
-        return known.areAllHere();
+        return known.isLocalVoterForAll();
     }
 
     @Override
@@ -153,12 +157,12 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
     }
 
     @Override
-    public boolean areAllCurrent() {
-        return catchUp.areAllCurrent();
+    public boolean areAllCaughtUp() {
+        return catchUp.areAllCaughtUp();
     }
 
     @Override
-    public String hang() {
+    public String describeClusterThreadHang() {
         long seconds = thread.overdue().toSeconds();
         return seconds < HANG_SECONDS
                 ? ""
@@ -166,13 +170,13 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
     }
 
     @Override
-    public String brokenLink() {
+    public String describeBrokenLink() {
         return links.problem();
     }
 
     @Override
-    public List<QuorumState> quorums() {
-        MembershipSnapshot nodes = snapshot.get();
+    public List<QuorumState> quorumStates() {
+        MembershipView nodes = snapshot.get();
         return nodes.clusterId() == null || nodes.fence() != null
                 ? List.of()
                 : partitions().mapToObj(id -> quorums.quorumOf(id, nodes.running())).toList();
@@ -187,23 +191,23 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
         QuorumTracker.Members running = snapshot.get().running();
         return running.byNode().keySet().stream()
                 .sorted()
-                .flatMap(node -> running.reportOf(node).problemsOf(node).stream())
+                .flatMap(node -> running.reportOf(node).replicaFaults(node).stream())
                 .toList();
     }
 
     @Override
-    public ReplicaLogGapReport inventory() {
+    public ReplicaLogGapReport logGapReport() {
         return inventory.get();
     }
 
     @Override
-    public List<DuplicateNodeProcess> duplicates() {
+    public List<DuplicateNodeProcess> duplicateProcesses() {
         return snapshot.get().duplicates();
     }
 
     @Override
-    public List<Integer> unconfirmedReplicas() {
-        return partitions().filter(known::isUnconfirmed).boxed().toList();
+    public List<Integer> possiblyStaleReplicas() {
+        return partitions().filter(known::isLocalReplicaUnconfirmed).boxed().toList();
     }
 
     private IntStream partitions() {

@@ -53,12 +53,12 @@ public final class OfflineReplicaPoller {
         this.ownNode = ownNode;
         this.partitionCount = partitionCount;
         this.remote = remote;
-        this.known = remote.known();
-        this.offline = known.offline();
+        this.known = remote.metadataCache();
+        this.offline = known.offlineReplicaRoutes();
         this.rounds = rounds;
         this.onRouteChanged = onRouteChanged;
         this.runtime = runtime;
-        rounds.onPolled(
+        rounds.setPollReceiver(
                 (node, id, end) -> runtime.thread().execute(() -> onResponse(node, id, end)));
     }
 
@@ -73,9 +73,9 @@ public final class OfflineReplicaPoller {
     boolean review(long nowNanos, QuorumTracker.Members members) {
         boolean wasPolling = !routes.isEmpty();
         for (int id = 0; id < partitionCount; id++) {
-            if (offline.review(id, known.isKnown(id), nowNanos)) {
+            if (offline.checkNeedsPolling(id, known.isEndKnown(id), nowNanos)) {
                 poll(id, members);
-                Route route = known.routeOf(id);
+                Route route = known.readRouteOf(id);
                 if (routes.put(id, route) != route) {
                     onRouteChanged.accept(id);
                 }
@@ -91,17 +91,17 @@ public final class OfflineReplicaPoller {
         if (leader == ReplicaStateTable.NOBODY) {
             return false;
         }
-        rounds.poll(leader, partitionId);
+        rounds.pollCommittedEnd(leader, partitionId);
         return true;
     }
 
     private void poll(int partitionId, QuorumTracker.Members members) {
-        if (known.isReported(partitionId) || pollLeader(partitionId)) {
+        if (known.hasRecentRemoteMetadata(partitionId) || pollLeader(partitionId)) {
             return;
         }
         List<Integer> others =
                 members.byNode().keySet().stream().filter(node -> node != ownNode).toList();
-        others.forEach(node -> rounds.poll(node, partitionId));
+        others.forEach(node -> rounds.pollCommittedEnd(node, partitionId));
         List<Integer> voters =
                 others.stream().filter(node -> isVoter(node, partitionId, members)).toList();
         if (!voters.isEmpty() && runningSearches.add(partitionId)) {
@@ -115,7 +115,7 @@ public final class OfflineReplicaPoller {
      */
     private boolean isVoter(int node, int partitionId, QuorumTracker.Members members) {
         return members.reportOf(node).withoutQuorum().containsKey(partitionId)
-                || known.viewOf(partitionId).voters().stream()
+                || known.replicaStateOf(partitionId).voters().stream()
                         .anyMatch(voter -> voter.node() == node && members.isRunning(voter));
     }
 
@@ -124,12 +124,13 @@ public final class OfflineReplicaPoller {
             RemoteCommitPositionFinder search = new RemoteCommitPositionFinder(remote);
             List<Integer> sources = new ArrayList<>();
             for (int node : voters) {
-                if (search.raiseEndFrom(node, partitionId)) {
+                if (search.tryAdvanceEndFrom(node, partitionId)) {
                     sources.add(node);
                 }
             }
             runtime.thread()
-                    .execute(() -> offline.onSources(partitionId, sources, runtime.nanoTime()));
+                    .execute(() ->
+                            offline.onIntactReplicas(partitionId, sources, runtime.nanoTime()));
         } catch (IOException e) {
             LOG.debug("cannot find the end of partition {}: {}", partitionId, e.toString());
         } finally {
@@ -141,7 +142,7 @@ public final class OfflineReplicaPoller {
         if (end == ReplicaManager.NO_END) {
             offline.onFollower(partitionId, node);
         } else {
-            remote.onEnd(partitionId, end);
+            remote.onCommittedEnd(partitionId, end);
             offline.onLeader(partitionId, node, runtime.nanoTime());
         }
     }

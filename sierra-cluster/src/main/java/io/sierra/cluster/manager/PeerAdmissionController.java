@@ -82,7 +82,7 @@ final class PeerAdmissionController {
 
     /** Repeats {@link #admit} for all known nodes. */
     void admitAll() {
-        membership.known().forEach(this::admit);
+        membership.knownNodes().forEach(this::admit);
     }
 
     /** Returns null unless this node must not serve. */
@@ -154,7 +154,8 @@ final class PeerAdmissionController {
 
     private QuorumTracker.Members membersWith(PeerProcess own) {
         return quorums.members(
-                Stream.concat(Stream.of(own), processes.members()).toList(), membership.cluster());
+                Stream.concat(Stream.of(own), processes.members()).toList(),
+                membership.clusterIdentity());
     }
 
     private void setFence(@Nullable FencingReason next) {

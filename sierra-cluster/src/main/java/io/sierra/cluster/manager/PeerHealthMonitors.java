@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class PeerHealthMonitors {
     private final int ownNode;
     private final PeerTransport transport;
-    private final Supplier<MembershipSnapshot> nodes;
+    private final Supplier<MembershipView> nodes;
     private final HeartbeatMonitor heartbeats;
     private final ClusterConnectivity connectivity;
     private final BrokenLinkDetector links;
@@ -55,18 +55,18 @@ public final class PeerHealthMonitors {
             ReplicaManager replicas,
             PeerTransport transport,
             ClockSkewEstimator clocks,
-            Supplier<MembershipSnapshot> nodes,
+            Supplier<MembershipView> nodes,
             NodeRuntime runtime) {
         this.ownNode = options.nodeIndex();
         this.transport = transport;
         this.clocks = clocks;
         this.nodes = nodes;
-        this.known = remote.known();
-        this.watched = remote.watched();
+        this.known = remote.metadataCache();
+        this.watched = remote.watchedPartitions();
         this.thread = runtime.thread();
         this.heartbeats =
                 new HeartbeatMonitor(
-                        ElectionTerms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);
+                        ElectionTerms.MAX_NODES, this::sendHeartbeat, replicas::onNodeDown);
         this.connectivity =
                 new ClusterConnectivity(
                         ownNode,
@@ -76,24 +76,24 @@ public final class PeerHealthMonitors {
                         (peer, id) -> nodes.get().running().isOffline(peer, id),
                         options.patience(),
                         runtime::nanoTime);
-        this.links = new BrokenLinkDetector(heartbeats::isHeard, runtime.nanoTime());
+        this.links = new BrokenLinkDetector(heartbeats::isReachable, runtime.nanoTime());
         this.health =
                 new NodeHealthMonitor(
                         ownNode,
-                        heartbeats::isHeard,
-                        replicas::allowDormancy,
+                        heartbeats::isReachable,
+                        replicas::setDormancyAllowed,
                         replicas::setClusterOverloaded,
                         runtime.nanoTime());
-        heartbeats.tolerate(health::isOverloaded);
+        heartbeats.extendTimeoutFor(health::isOverloaded);
         this.userList =
                 new UserListTracker(
                         ownNode,
                         this::possibleVoters,
-                        heartbeats::isHeard,
+                        heartbeats::isReachable,
                         this::sendHeartbeats,
                         options.patience(),
                         runtime.nanoClock());
-        watched.onAdded(this::reportWatchedPartitions);
+        watched.setAdditionListener(this::reportWatchedPartitions);
     }
 
     private void reportWatchedPartitions() {
@@ -110,20 +110,20 @@ public final class PeerHealthMonitors {
      * of its own partitions, and must not take those for the whole cluster.
      */
     private Set<Integer> possibleVoters() {
-        MembershipSnapshot snapshot = nodes.get();
+        MembershipView snapshot = nodes.get();
         if (snapshot.voters().size() == snapshot.members().size()) {
             return snapshot.voters();
         }
         boolean knowsAllVoters =
                 IntStream.range(0, known.partitionCount())
-                        .noneMatch(id -> known.viewOf(id).voters().isEmpty());
+                        .noneMatch(id -> known.replicaStateOf(id).voters().isEmpty());
         return knowsAllVoters
                 ? known.allVoters()
                 : snapshot.members().stream().map(ClusterStatus.Member::index).collect(toSet());
     }
 
     private void sendHeartbeats() {
-        nodes.get().thatAreUp().stream()
+        nodes.get().liveNodes().stream()
                 .filter(node -> node != ownNode)
                 .forEach(this::sendHeartbeat);
     }
@@ -133,8 +133,8 @@ public final class PeerHealthMonitors {
         Heartbeat.Timestamps timestamps = clocks.timestampsFor(node);
         Heartbeat heartbeat =
                 new Heartbeat(
-                        lags.get(ownNode),
-                        links.ownReach(),
+                        lags.lagOf(ownNode),
+                        links.localReachability(),
                         health.ownHealth(),
                         userList.ownVersion(),
                         watched.ids(),
@@ -144,7 +144,7 @@ public final class PeerHealthMonitors {
 
     public void onHeartbeat(int node, Heartbeat heartbeat) {
         clocks.onHeartbeat(node, heartbeat.timestamps());
-        lags.set(node, heartbeat.lag());
+        lags.setLag(node, heartbeat.lag());
         health.onHeartbeat(node, heartbeat.health());
         links.onHeartbeat(node, heartbeat.reach());
         userList.onHeartbeat(
@@ -153,15 +153,15 @@ public final class PeerHealthMonitors {
 
     /** See {@link DeadlineClock.Peers}. */
     public @Nullable List<Long> peerClocks() {
-        MembershipSnapshot snapshot = nodes.get();
+        MembershipView snapshot = nodes.get();
         List<Long> offsets = new ArrayList<>();
         boolean hasPeers = snapshot.replicationFactor() > 1 && snapshot.voters().size() > 1;
         for (ClusterStatus.Member node : snapshot.members()) {
             if (node.index() != ownNode) {
                 Long ahead =
-                        clocks.recentAheadMillis(
+                        clocks.recentClockSkewMillis(
                                 node.index(), DeadlineClock.MAX_MEASUREMENT_AGE_MILLIS);
-                hasPeers |= heartbeats.isHeard(node.index());
+                hasPeers |= heartbeats.isReachable(node.index());
                 if (ahead != null) {
                     offsets.add(ahead);
                 }
@@ -178,7 +178,7 @@ public final class PeerHealthMonitors {
         return connectivity;
     }
 
-    public BrokenLinkDetector links() {
+    public BrokenLinkDetector brokenLinkDetector() {
         return links;
     }
 

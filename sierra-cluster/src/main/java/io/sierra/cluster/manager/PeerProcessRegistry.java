@@ -108,7 +108,7 @@ public final class PeerProcessRegistry {
     }
 
     boolean belongs(PeerProcess process) {
-        return membership.cluster().accepts(process.node(), process.hello());
+        return membership.clusterIdentity().canJoin(process.node(), process.hello());
     }
 
     /** Returns the indexes of other nodes that an excluded process has. */
@@ -155,7 +155,7 @@ public final class PeerProcessRegistry {
         rejectedNanos.remove(best.id());
         for (PeerProcess rival : of(node)) {
             if (verdictOn(rival) == Verdict.REJECTED
-                    && heartbeats.isHeardSince(node, rival.connectedNanos())) {
+                    && heartbeats.isReachableSince(node, rival.connectedNanos())) {
                 rejectedNanos.put(rival.id(), now);
             }
         }
@@ -167,7 +167,7 @@ public final class PeerProcessRegistry {
         PeerProcess chosen = chosen(node);
         if (chosen != null
                 && verdictOn(chosen) == Verdict.ACCEPTED
-                && !heartbeats.isHeard(node)
+                && !heartbeats.isReachable(node)
                 && of(node).stream()
                         .anyMatch(it ->
                                 it.id() > chosen.id()
@@ -216,7 +216,7 @@ public final class PeerProcessRegistry {
     private Stream<Claim> claimsOn(PeerProcess process) {
         return members()
                 .flatMap(member -> member.claims().stream())
-                .filter(claim -> claim.isOf(process.node(), process.hello()));
+                .filter(claim -> claim.refersTo(process.node(), process.hello()));
     }
 
     private Verdict verdictOn(PeerProcess process) {
@@ -245,7 +245,7 @@ public final class PeerProcessRegistry {
     List<Claim> claims() {
         List<Claim> claims = new ArrayList<>();
         for (int node : contested()) {
-            Handshake member = membership.helloOf(node);
+            Handshake member = membership.handshakeOf(node);
             for (PeerProcess process : of(node)) {
                 claims.add(
                         new Claim(
@@ -267,7 +267,7 @@ public final class PeerProcessRegistry {
                         new DuplicateNodeProcess(
                                 it.node(),
                                 it.hello().address(),
-                                membership.cluster().isForeign(it.hello())))
+                                membership.clusterIdentity().isFromOtherCluster(it.hello())))
                 .toList();
     }
 

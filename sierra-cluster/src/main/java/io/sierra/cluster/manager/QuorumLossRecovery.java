@@ -10,7 +10,7 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicaLogSummary;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.replica.ReplicaManager;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.routing.PeerCalls;
 import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.status.ClusterStatus;
@@ -71,13 +71,14 @@ public final class QuorumLossRecovery {
         this.calls = new PeerCalls<>(sender);
     }
 
-    public void onRewind(QuorumRecoveryRequest.RewindReceiver receiver) {
+    public void setRewindReceiver(QuorumRecoveryRequest.RewindReceiver receiver) {
         rewindReceiver.complete(receiver);
     }
 
     public List<QuorumRecoveryOutcome> run(QuorumRecoveryRequest request, ClusterStatus status)
             throws IOException {
-        if (manager.nodes().fence() != null || manager.nodes().clusterId() == null) {
+        if (manager.membershipView().fence() != null
+                || manager.membershipView().clusterId() == null) {
             throw new IllegalArgumentException(
                     "this node is not a member of a cluster: connect to a surviving node");
         }
@@ -106,7 +107,7 @@ public final class QuorumLossRecovery {
                         Objects.requireNonNull(source.copies().get(each.partitionId()).log())
                                 .endSequence());
             }
-            PendingRewind rewind = request.listener().beforeLoss(ends);
+            PendingRewind rewind = request.listener().beforeDataLoss(ends);
             askAll(
                     survivors.stream().filter(node -> node != ownNode).toList(),
                     new RecoveryMessage.Force(List.of(), rewind));
@@ -124,7 +125,7 @@ public final class QuorumLossRecovery {
         }
         List<Integer> survivors = new ArrayList<>();
         for (ClusterStatus.Member node : status.nodes()) {
-            if (node.takesPart()) {
+            if (node.canParticipate()) {
                 survivors.add(node.index());
             }
         }
@@ -211,27 +212,27 @@ public final class QuorumLossRecovery {
     }
 
     private List<Copy> inspect(Set<Integer> lostNodes) throws IOException {
-        for (ClusterStatus.Member node : manager.nodes().members()) {
-            if (node.takesPart() && lostNodes.contains(node.index())) {
+        for (ClusterStatus.Member node : manager.membershipView().members()) {
+            if (node.canParticipate() && lostNodes.contains(node.index())) {
                 throw new IOException(
                         "node %d is running and cannot be declared lost: omit it from --lost, because a replaced disk is detected automatically"
                                 .formatted(node.index()));
             }
         }
-        var logs = IntStream.range(0, partitionCount).mapToObj(replicas::report).toList();
+        var logs = IntStream.range(0, partitionCount).mapToObj(replicas::summarizeLog).toList();
         List<Copy> copies = new ArrayList<>();
         for (int id = 0; id < partitionCount; id++) {
             ReplicaLogSummary log = awaitDisk(logs.get(id)).orElse(null);
-            Removal removal = remote.known().removed().of(id);
-            ReplicaStateSnapshot seen = remote.known().viewOf(id);
+            Removal removal = remote.metadataCache().removedReplicas().removalOf(id);
+            ReplicaStateView seen = remote.metadataCache().replicaStateOf(id);
             copies.add(
                     new Copy(
                             ownNode,
                             log,
-                            remote.known().isHere(id),
+                            remote.metadataCache().isLocalVoter(id),
                             Math.max(seen.term(), removal == null ? 0 : removal.term()),
                             remote.reader().watermark(id),
-                            Math.min(seen.configurationIndex(), seen.confirmedIndex())));
+                            Math.min(seen.configurationIndex(), seen.committedIndex())));
         }
         return copies;
     }
@@ -242,7 +243,7 @@ public final class QuorumLossRecovery {
         }
         for (ForcedVoters forced : request.configurations()) {
             if (forced.voters().getFirst().node() == ownNode) {
-                if (!awaitDisk(replicas.force(forced))) {
+                if (!awaitDisk(replicas.forceVoters(forced))) {
                     throw new IOException(
                             "partition %d has changed, or the disk is full: repeat the recovery"
                                     .formatted(forced.partitionId()));

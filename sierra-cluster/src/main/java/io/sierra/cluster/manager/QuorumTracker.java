@@ -33,7 +33,7 @@ public final class QuorumTracker {
     private final int partitionCount;
     private final ReplicaStateTable table;
     private final PartitionMetadataCache known;
-    private final IntPredicate hearsLeader;
+    private final IntPredicate isLeaderReachable;
 
     /** By partition id: the last check at which the leader was heard. */
     private final long[] heardNanos;
@@ -84,12 +84,12 @@ public final class QuorumTracker {
             int partitionCount,
             ReplicaStateTable table,
             PartitionMetadataCache known,
-            IntPredicate hearsLeader,
+            IntPredicate isLeaderReachable,
             long nowNanos) {
         this.partitionCount = partitionCount;
         this.table = table;
         this.known = known;
-        this.hearsLeader = hearsLeader;
+        this.isLeaderReachable = isLeaderReachable;
         this.heardNanos = IntStream.range(0, partitionCount).mapToLong(_ -> nowNanos).toArray();
     }
 
@@ -97,7 +97,7 @@ public final class QuorumTracker {
     void onTick(long nowNanos) {
         overdue = new BitSet();
         for (int id = 0; id < partitionCount; id++) {
-            if (hearsLeader.test(id)) {
+            if (isLeaderReachable.test(id)) {
                 heardNanos[id] = nowNanos;
             }
             overdue.set(id, nowNanos - heardNanos[id] >= GRACE_NANOS);
@@ -112,18 +112,18 @@ public final class QuorumTracker {
 
     /** Returns the number of local replicas that list a voter. */
     int votesOf(Member voter) {
-        return (int) held().filter(id -> table.viewOf(id).voters().contains(voter)).count();
+        return (int) held().filter(id -> table.replicaStateOf(id).voters().contains(voter)).count();
     }
 
     /** Returns true if a majority of the voters of any local replica matches. */
     boolean hasAnyQuorum(Predicate<Member> counts) {
-        return held().anyMatch(id -> isMajority(table.viewOf(id).voters(), counts));
+        return held().anyMatch(id -> isMajority(table.replicaStateOf(id).voters(), counts));
     }
 
     /** Returns the local replicas that can neither hear nor elect a leader. */
     Map<Integer, QuorumState> withoutQuorum(Members members) {
         Map<Integer, QuorumState> missing = new HashMap<>();
-        held().filter(id -> !hearsLeader(id, members))
+        held().filter(id -> !isLeaderReachable(id, members))
                 .forEach(id -> missing.put(id, ofReplica(id, members)));
         missing.values().removeAll(Set.of(QuorumState.PRESENT));
         return missing;
@@ -134,26 +134,26 @@ public final class QuorumTracker {
     }
 
     private boolean isHeld(int id) {
-        return known.isHere(id) && !table.viewOf(id).voters().isEmpty();
+        return known.isLocalVoter(id) && !table.replicaStateOf(id).voters().isEmpty();
     }
 
     /** Returns the leader, or {@link ReplicaStateTable#NOBODY} unless the leader may be working. */
     public int leaderOf(int id, Members members) {
         boolean isPlausible =
-                hearsLeader(id, members)
+                isLeaderReachable(id, members)
                         || (!members.overdue.get(id)
                                 && quorumOf(id, members) == QuorumState.PRESENT);
         return isPlausible ? known.leaderOf(id) : NOBODY;
     }
 
-    private boolean hearsLeader(int id, Members members) {
-        Member leader = known.isHere(id) ? table.viewOf(id).leader() : null;
-        return hearsLeader.test(id) && (leader == null || members.isRunning(leader));
+    private boolean isLeaderReachable(int id, Members members) {
+        Member leader = known.isLocalVoter(id) ? table.replicaStateOf(id).leader() : null;
+        return isLeaderReachable.test(id) && (leader == null || members.isRunning(leader));
     }
 
     QuorumState quorumOf(int id, Members members) {
-        List<Member> voters = known.viewOf(id).voters();
-        if (hearsLeader(id, members)) {
+        List<Member> voters = known.replicaStateOf(id).voters();
+        if (isLeaderReachable(id, members)) {
             // The leader may reach voters that this node does not.
             // A majority of full disks makes it reject appends even to buckets with space left.
             return (isMajority(voters, voter -> !members.isOffline(voter.node(), id))
@@ -176,21 +176,23 @@ public final class QuorumTracker {
         if (!voters.isEmpty() && !isMajority(voters, voter -> canVote(voter, id, members))) {
             return QuorumState.UNAVAILABLE;
         }
-        return members.overdue.get(id) && !members.byNode.isEmpty() && !known.isReported(id)
+        return members.overdue.get(id)
+                        && !members.byNode.isEmpty()
+                        && !known.hasRecentRemoteMetadata(id)
                 ? QuorumState.UNKNOWN
                 : QuorumState.PRESENT;
     }
 
     /** Returns the nodes of the local replica's voters that have lost their disks. Any thread. */
     public List<Integer> replacedVotersOf(int id, Members members) {
-        return table.viewOf(id).voters().stream()
-                .filter(voter -> known.isHere(id) && members.isReplaced(voter))
+        return table.replicaStateOf(id).voters().stream()
+                .filter(voter -> known.isLocalVoter(id) && members.isReplaced(voter))
                 .map(Member::node)
                 .toList();
     }
 
     private QuorumState ofReplica(int id, Members members) {
-        List<Member> voters = table.viewOf(id).voters();
+        List<Member> voters = table.replicaStateOf(id).voters();
         if (!isMajority(voters, voter -> !members.isReplaced(voter))) {
             return QuorumState.LOST;
         }

@@ -41,19 +41,20 @@ final class ResizeCoordinator {
     /** Returns the target size: that of the request, or the configured one if there is none. */
     static Wanted wantedAfter(ResizeRequest resize, ClusterOptions options) {
         int nodes = resize.equals(ResizeRequest.NONE) ? options.nodeCount() : resize.nodeCount();
-        return new Wanted(nodes, options.copiesOn(nodes));
+        return new Wanted(nodes, options.effectiveReplicationFactor(nodes));
     }
 
     /** Tells the operator at startup if a stored request overrides {@code node.count}. */
     void logIgnoredNodeCount() {
-        if (membership.wanted().nodeCount() != options.nodeCount()) {
-            logResize(membership.resize());
+        if (membership.targetSize().nodeCount() != options.nodeCount()) {
+            logResize(membership.resizeRequest());
         }
     }
 
     /** Applies an operator's request to this node; throws if it cannot be saved. */
     ResizeRequest request(int nodeCount) throws IOException {
-        ResizeRequest resize = new ResizeRequest(membership.latestResize().number() + 1, nodeCount);
+        ResizeRequest resize =
+                new ResizeRequest(membership.latestResizeRequest().number() + 1, nodeCount);
         resize.write(device);
         apply(resize);
         return resize;
@@ -61,8 +62,8 @@ final class ResizeCoordinator {
 
     /** Adopts a newer resize request that another node has reported. */
     void adoptLatestRequest() {
-        ResizeRequest resize = membership.latestResize();
-        if (resize.equals(membership.resize())) {
+        ResizeRequest resize = membership.latestResizeRequest();
+        if (resize.equals(membership.resizeRequest())) {
             return;
         }
         try {
@@ -97,17 +98,17 @@ final class ResizeCoordinator {
                     size.replicationFactor(),
                     membership.size().replicationFactor());
         }
-        membership.onSize(size);
+        membership.setClusterSize(size);
         targets.invalidate();
         LOG.info(
                 "each partition is now assigned to {} of the nodes {}",
                 size.replicationFactor(),
-                membership.topology().nodesAt(size.nodeCount()));
+                membership.topology().nodesForClusterSize(size.nodeCount()));
         handshakes.announce();
     }
 
     private void apply(ResizeRequest resize) {
-        membership.onResize(resize, wantedAfter(resize, options));
+        membership.setResizeRequest(resize, wantedAfter(resize, options));
         targets.invalidate();
         logResize(resize);
         handshakes.announce();

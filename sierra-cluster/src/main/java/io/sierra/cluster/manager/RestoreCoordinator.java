@@ -2,8 +2,8 @@ package io.sierra.cluster.manager;
 
 import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.remote.PartitionMetadataCache;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.meta.RestoreStateFile;
 import java.io.IOException;
@@ -50,21 +50,21 @@ final class RestoreCoordinator {
         RestoreState state = file.state();
         if (!state.equals(announced)) {
             announced = state;
-            membership.onRestored(state.origin() != null);
+            membership.setRestored(state.origin() != null);
             targets.invalidate();
             handshakes.announce();
         }
     }
 
     private boolean hasEnoughVoters(int partitionId) {
-        ReplicaStateSnapshot view = known.viewOf(partitionId);
+        ReplicaStateView view = known.replicaStateOf(partitionId);
         return view.voters().size() >= table.minimumVoters()
-                && view.confirmedIndex() >= view.configurationIndex();
+                && view.committedIndex() >= view.configurationIndex();
     }
 
     private void endWait() {
         try {
-            file.update(RestoreState::endingReplicaWait);
+            file.update(RestoreState::withReplicaWaitEnded);
             LOG.info("every restored partition has enough replicas, and accepts appends");
         } catch (IOException e) {
             LOG.debug("cannot save the state of the restore", e); // appends do not depend on it

@@ -57,9 +57,9 @@ final class RestoreMarkerPropagator {
         this.device = device;
         this.restoreState = restoreState;
         this.hasSeed = new Seed(device).exists();
-        this.isAsItWas = SkippedErasuresMarkerFile.isIn(device);
-        boolean isRunning = RestoreDrillArchiveGuard.isMarkedForCluster(device);
-        this.hasOlderMark = !isRunning && RestoreDrillArchiveGuard.isMarked(device);
+        this.isAsItWas = SkippedErasuresMarkerFile.existsIn(device);
+        boolean isRunning = RestoreDrillArchiveGuard.hasClusterDrillMarker(device);
+        this.hasOlderMark = !isRunning && RestoreDrillArchiveGuard.hasDrillMarker(device);
         if (isRunning) {
             createWitness(device);
             this.drill = Drill.RUNNING;
@@ -112,11 +112,12 @@ final class RestoreMarkerPropagator {
             isAsItWas = true;
         }
         if (drill != Drill.PROMOTED && announced.contains(PROMOTED)) {
-            RestoreDrillArchiveGuard.unmark(device);
+            RestoreDrillArchiveGuard.removeDrillMarker(device);
             createWitness(device);
             drill = Drill.PROMOTED;
         } else if (drill == Drill.NONE && announced.contains(RUNNING)) {
-            RestoreDrillArchiveGuard.mark(device); // first, or a crash would look like a promotion
+            RestoreDrillArchiveGuard.markAsDrill(
+                    device); // first, or a crash would look like a promotion
             createWitness(device);
             drill = Drill.RUNNING;
         }
@@ -135,7 +136,7 @@ final class RestoreMarkerPropagator {
         device.delete(WITNESS);
         device.syncDirectory(""); // first, or a crash would look like a promotion
         device.delete(SkippedErasuresMarkerFile.PATH);
-        RestoreDrillArchiveGuard.unmark(device);
+        RestoreDrillArchiveGuard.removeDrillMarker(device);
         drill = Drill.NONE;
         isAsItWas = false;
     }

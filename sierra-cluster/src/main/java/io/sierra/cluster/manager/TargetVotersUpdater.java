@@ -51,9 +51,10 @@ final class TargetVotersUpdater {
         Map<Integer, List<Member>> changed = new HashMap<>();
         for (int id = 0; id < partitionCount; id++) {
             boolean isLeading = table.leaderOf(id) == membership.identity().nodeIndex();
-            List<Member> voters = isLeading ? table.viewOf(id).voters() : List.of();
+            List<Member> voters = isLeading ? table.replicaStateOf(id).voters() : List.of();
             if (!voters.equals(lastVoters.put(id, voters))) {
-                List<Member> target = voters.isEmpty() ? List.of() : membership.target(id, voters);
+                List<Member> target =
+                        voters.isEmpty() ? List.of() : membership.targetVoters(id, voters);
                 if (!target.equals(targets.put(id, target))) {
                     changed.put(id, target);
                 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Divides the nodes of a cluster into cells: disjoint groups that replicate only among themselves.
  * A cell has as many nodes as a partition has replicas, and the spare nodes join the last cell.
- * Every cell can hold a partition within the {@linkplain Step#zoneLimit zone limit}.
+ * Every cell can hold a partition within the {@linkplain Step#maxReplicasPerZone zone limit}.
  *
  * <p>The topology records the result, so a later release may divide nodes differently.
  */
@@ -30,7 +30,7 @@ final class CellDivision {
     private CellDivision(Step step) {
         this.zones = step.zones();
         this.cellSize = step.replicationFactor();
-        this.zoneLimit = step.zoneLimit();
+        this.zoneLimit = step.maxReplicasPerZone();
         this.free = new TreeSet<>(zones.keySet());
     }
 
@@ -45,7 +45,7 @@ final class CellDivision {
         }
         return ("the zones differ too much in size to form %d cells of %d nodes with at most %d in"
                         + " each zone")
-                .formatted(step.cellCount(), step.replicationFactor(), step.zoneLimit());
+                .formatted(step.cellCount(), step.replicationFactor(), step.maxReplicasPerZone());
     }
 
     /**

@@ -51,7 +51,7 @@ final class CellPolicy {
     /** A restore or recovery keeps the features of the store, but not the topology. */
     private boolean isContinuingClusterWithCells() {
         return !membership.topology().exists()
-                && membership.knowledge().needed().contains(FormatFeatures.CELLS);
+                && membership.announcedFeatures().needed().contains(FormatFeatures.CELLS);
     }
 
     /** Describes the cells of a step, or why it has none. */

@@ -23,11 +23,11 @@ public record ClusterIdentity(@Nullable UUID id, LostDisks lost) {
     }
 
     /** Returns true if a process may become a member with the disk that it has. */
-    public boolean accepts(int node, Handshake process) {
+    public boolean canJoin(int node, Handshake process) {
         return isMember(new Member(node, process.incarnation()), process);
     }
 
-    public boolean isForeign(Handshake process) {
+    public boolean isFromOtherCluster(Handshake process) {
         return id != null && process.clusterId() != null && !id.equals(process.clusterId());
     }
 }

@@ -78,7 +78,7 @@ public record ClusterSize(
     }
 
     /** Returns the counts of this size if the cluster has agreed on it, or else the wanted ones. */
-    public Wanted agreedOr(Wanted wanted) {
+    public Wanted agreedSizeOrElse(Wanted wanted) {
         return isAgreed() ? new Wanted(nodeCount, replicationFactor) : wanted;
     }
 

@@ -54,7 +54,7 @@ public final class ClusterStateFile {
     }
 
     /** Throws if the node has lost the floors of the logs that it has deleted (rule M7). */
-    public static void requireFloors(Device device) throws IOException {
+    public static void requireDeletedLogFloors(Device device) throws IOException {
         if (device.exists(FLOORS_MARK) && !device.exists(REMOVED_REPLICAS)) {
             throw new IOException(
                     device.describe(REMOVED_REPLICAS)
@@ -65,8 +65,9 @@ public final class ClusterStateFile {
 
     /** Reports the files of a data directory that {@link #read} would reject. */
     public static void checkAll(Device device, MetadataFileCheck check) throws IOException {
-        check.check(DirectoryRole.IDENTITY, () -> DirectoryRole.requireNoLostIdentity(device));
-        check.check(REMOVED_REPLICAS, () -> requireFloors(device));
+        check.check(
+                DirectoryRole.IDENTITY, () -> DirectoryRole.requireIdentityFileIfClustered(device));
+        check.check(REMOVED_REPLICAS, () -> requireDeletedLogFloors(device));
         for (String name : device.list("")) {
             if (name.matches("cluster(-[a-z-]+)?\\.json")) {
                 check.check(name, () -> read(device, name, ObjectNode.class));

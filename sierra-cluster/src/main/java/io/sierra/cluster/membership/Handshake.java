@@ -90,7 +90,7 @@ public record Handshake(
         private static final int MAX_USED_PERCENT = 85;
 
         /** Returns true if the disk is over 85% full, so that new replicas should go elsewhere. */
-        public boolean isScarce() {
+        public boolean isLow() {
             return totalBytes - usableBytes > totalBytes / 100 * MAX_USED_PERCENT;
         }
     }
@@ -100,12 +100,12 @@ public record Handshake(
     }
 
     /** Returns true if a change from the previous handshake (null if none) may move partitions. */
-    public boolean changesTargets(@Nullable Handshake before) {
+    public boolean affectsPlacement(@Nullable Handshake before) {
         return before == null
                 || incarnation != before.incarnation
                 || !Objects.equals(clusterId, before.clusterId)
                 || !layout.equals(before.layout)
-                || room.isScarce() != before.room.isScarce();
+                || room.isLow() != before.room.isLow();
     }
 
     /**
@@ -115,7 +115,7 @@ public record Handshake(
     public byte[] encode() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         UUID cluster = clusterId == null ? NONE : clusterId;
-        Wanted counts = size.agreedOr(wanted);
+        Wanted counts = size.agreedSizeOrElse(wanted);
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeLong(incarnation);
             out.writeLong(cluster.getMostSignificantBits());

@@ -29,7 +29,7 @@ public record LostDisks(Set<Member> members) {
         return members.contains(new Member(node, incarnation));
     }
 
-    public LostDisks with(LostDisks others) {
+    public LostDisks union(LostDisks others) {
         Set<Member> all = new HashSet<>(members);
         all.addAll(others.members);
         return new LostDisks(Set.copyOf(all));

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Tracks the members of the cluster from their handshakes, and computes the target voters of each
  * partition. Not thread-safe.
  *
- * <p>A cluster is founded once; see {@link #step}. Afterwards a node with an empty disk joins the
- * cluster, and a node with another cluster's data is ignored.
+ * <p>A cluster is founded once; see {@link #nextBootstrapStep}. Afterwards a node with an empty
+ * disk joins the cluster, and a node with another cluster's data is ignored.
  */
 public final class Membership {
 
@@ -114,12 +114,12 @@ public final class Membership {
     }
 
     /** Sets this node's identity, which the caller has already persisted. */
-    public void onIdentity(NodeIdentity changed) {
+    public void setIdentity(NodeIdentity changed) {
         identity = changed;
     }
 
     /** A restored cluster adds replicas as soon as a majority of its nodes are up (rule M9). */
-    public void onRestored(boolean restored) {
+    public void setRestored(boolean restored) {
         isRestored = restored;
     }
 
@@ -128,8 +128,8 @@ public final class Membership {
     }
 
     /** Adds disks whose nodes are no longer members. */
-    public void onLostDisks(LostDisks added) {
-        lostDisks = lostDisks.with(added);
+    public void addLostDisks(LostDisks added) {
+        lostDisks = lostDisks.union(added);
     }
 
     /** Returns the agreed node count and replication factor. */
@@ -143,7 +143,7 @@ public final class Membership {
     }
 
     /** Sets the cluster size and recomputes the placement. */
-    public void onSize(ClusterSize changed) {
+    public void setClusterSize(ClusterSize changed) {
         size = changed;
         if (!topology.exists()) {
             placement = placementOf(changed);
@@ -156,7 +156,7 @@ public final class Membership {
     }
 
     /** Sets the topology, which from now on determines the size and placement. */
-    public void onTopology(Topology changed) {
+    public void setTopology(Topology changed) {
         topology = changed;
         updateCompatibility();
         placement = ReplicaPlacement.of(layout.partitionCount(), changed);
@@ -205,23 +205,23 @@ public final class Membership {
     }
 
     /** Returns this node's target node count and replication factor. */
-    public Wanted wanted() {
+    public Wanted targetSize() {
         return wanted;
     }
 
     /** Returns the last resize request that this node has adopted. */
-    public ResizeRequest resize() {
+    public ResizeRequest resizeRequest() {
         return resize;
     }
 
     /** Adopts a resize request and the target counts that follow from it. */
-    public void onResize(ResizeRequest changed, Wanted wantedNow) {
+    public void setResizeRequest(ResizeRequest changed, Wanted wantedNow) {
         resize = changed;
         wanted = wantedNow;
     }
 
     /** Returns the newest resize request that any member has reported. */
-    public ResizeRequest latestResize() {
+    public ResizeRequest latestResizeRequest() {
         // A removal also counts as a resize request.
         ResizeRequest latest =
                 topology.resizeNumber() > resize.number()
@@ -238,13 +238,13 @@ public final class Membership {
     }
 
     /** Sets the features that are enabled in this node's store. */
-    public void onFeatures(Set<String> changed) {
+    public void setEnabledFeatures(Set<String> changed) {
         knowledge = new Handshake.Knowledge(FormatFeatures.KNOWN, Set.copyOf(changed));
         updateCompatibility();
     }
 
     /** Returns the features that this node announces. */
-    public Handshake.Knowledge knowledge() {
+    public Handshake.Knowledge announcedFeatures() {
         return knowledge;
     }
 
@@ -252,7 +252,7 @@ public final class Membership {
      * Returns the features that an empty store needs in order to join a cluster: the features that
      * the members report or, for the founder, the default features that all nodes support.
      */
-    public Set<String> featuresIn(UUID cluster) {
+    public Set<String> featuresRequiredToJoin(UUID cluster) {
         Set<String> ofMembers = new HashSet<>();
         Set<String> ofNewStores = new HashSet<>(FormatFeatures.OF_NEW_STORES);
         boolean hasMembers = false;
@@ -279,21 +279,21 @@ public final class Membership {
     }
 
     /** Records a node's handshake; returns why the node is incompatible, or null. */
-    public @Nullable String onHello(int node, long incarnation, Handshake hello) {
+    public @Nullable String onHandshake(int node, long incarnation, Handshake hello) {
         Peer peer = new Peer(incarnation, hello);
         peer.isCompatible = isCompatible(hello);
         peers.put(node, peer);
-        return refusalOf(node);
+        return rejectionReason(node);
     }
 
     /** Returns why a node is incompatible with this node; null if no reason is known. */
-    public @Nullable String refusalOf(int node) {
-        Handshake hello = helloOf(node);
+    public @Nullable String rejectionReason(int node) {
+        Handshake hello = handshakeOf(node);
         if (hello == null) {
             return null;
         }
         if (!hello.protocol().fits(ProtocolVersionRange.OWN)) {
-            return ProtocolVersionRange.refusalOf(hello.version(), hello.protocol());
+            return ProtocolVersionRange.rejectionReason(hello.version(), hello.protocol());
         }
         String unknownFeatures = unknownFeatures(hello);
         if (unknownFeatures != null) {
@@ -317,7 +317,7 @@ public final class Membership {
                     + "belongs to no cluster: move the data away, and restart that node with an"
                     + " empty data directory";
         }
-        return cluster().isForeign(hello)
+        return clusterIdentity().isFromOtherCluster(hello)
                 ? FencingReason.FOREIGN_DATA
                         + "belongs to cluster %s, but this node belongs to cluster %s. %s"
                                 .formatted(other, cluster, FencingReason.CHOOSE_CLUSTER)
@@ -325,7 +325,7 @@ public final class Membership {
     }
 
     /** Marks a node as down, unless it has already reconnected with another incarnation. */
-    public void onGone(int node, long incarnation) {
+    public void onNodeDown(int node, long incarnation) {
         Peer peer = peers.get(node);
         if (peer != null && peer.incarnation == incarnation) {
             peer.isUp = false;
@@ -335,11 +335,11 @@ public final class Membership {
     /** Returns true if a node belongs to this cluster, so that its messages are accepted. */
     public boolean isMember(int node) {
         Peer peer = peers.get(node);
-        return peer != null && peer.isCompatible && cluster().accepts(node, peer.hello);
+        return peer != null && peer.isCompatible && clusterIdentity().canJoin(node, peer.hello);
     }
 
     /** Returns the rule that identifies the members. */
-    public ClusterIdentity cluster() {
+    public ClusterIdentity clusterIdentity() {
         return new ClusterIdentity(identity.clusterId(), lostDisks);
     }
 
@@ -372,7 +372,7 @@ public final class Membership {
     }
 
     /** Returns the indexes of all other nodes that have ever sent a handshake. */
-    public Set<Integer> known() {
+    public Set<Integer> knownNodes() {
         return Collections.unmodifiableSet(peers.keySet());
     }
 
@@ -388,7 +388,7 @@ public final class Membership {
     }
 
     /** Returns the free bytes of each live node whose disk is full, including this node. */
-    public Map<Integer, Long> fullNodes(Handshake.Room own) {
+    public Map<Integer, Long> freeBytesOfFullNodes(Handshake.Room own) {
         Map<Integer, Long> full = new HashMap<>();
         if (own.isFull()) {
             full.put(nodeIndex, own.usableBytes());
@@ -402,7 +402,7 @@ public final class Membership {
     }
 
     /** Returns a node's last handshake; null if there is none. */
-    public @Nullable Handshake helloOf(int node) {
+    public @Nullable Handshake handshakeOf(int node) {
         Peer peer = peers.get(node);
         return peer == null ? null : peer.hello;
     }
@@ -424,7 +424,7 @@ public final class Membership {
     }
 
     /** Returns the cluster's or founder's layout if this empty node must adopt it; else null. */
-    public @Nullable Layout layoutToTake() {
+    public @Nullable Layout layoutToAdopt() {
         if (identity.clusterId() != null || !isEmpty) {
             return null;
         }
@@ -438,21 +438,21 @@ public final class Membership {
     }
 
     /** Returns whether and how this node should found the cluster. */
-    public Step step() {
+    public Step nextBootstrapStep() {
         if (identity.clusterId() != null) {
             return Step.NONE;
         }
         if (!isEmpty) {
             return Step.BEGIN_WITH_DATA;
         }
-        return nodeIndex == 0 && missing().isEmpty() ? Step.BEGIN_EMPTY : Step.NONE;
+        return nodeIndex == 0 && nodesBlockingBootstrap().isEmpty() ? Step.BEGIN_EMPTY : Step.NONE;
     }
 
     /**
      * Returns the nodes that block founding: down, or with data or a seed. Empty once the cluster
      * exists.
      */
-    public List<Integer> missing() {
+    public List<Integer> nodesBlockingBootstrap() {
         if (identity.clusterId() != null) {
             return List.of();
         }
@@ -482,7 +482,7 @@ public final class Membership {
      *
      * @param voters the current voters of the partition
      */
-    public List<Member> target(int partitionId, List<Member> voters) {
+    public List<Member> targetVoters(int partitionId, List<Member> voters) {
         ReplicaPlacement current = identity.isFounding() ? null : placement;
         return current == null ? List.of() : targetOf(current.replicasOf(partitionId), voters);
     }
@@ -571,8 +571,8 @@ public final class Membership {
     }
 
     private boolean isLowOnSpace(int node) {
-        Handshake hello = helloOf(node);
-        return hello != null && hello.room().isScarce();
+        Handshake hello = handshakeOf(node);
+        return hello != null && hello.room().isLow();
     }
 
     /**

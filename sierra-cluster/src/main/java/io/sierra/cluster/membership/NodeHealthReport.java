@@ -31,7 +31,7 @@ public record NodeHealthReport(
             new NodeHealthReport("", false, Set.of(), Map.of(), List.of(), List.of());
 
     /** Returns the sender's corruption, followed by its other offline replicas. */
-    public List<ReplicaFaultReport> problemsOf(int sender) {
+    public List<ReplicaFaultReport> replicaFaults(int sender) {
         List<ReplicaFaultReport> problems = new ArrayList<>(corruption);
         Set<Integer> unexplained = new TreeSet<>(offline);
         problems.forEach(problem -> problem.partitions().forEach(unexplained::remove));
@@ -58,7 +58,7 @@ public record NodeHealthReport(
             @JsonProperty("votes") int votes,
             @JsonProperty("verdict") Verdict verdict) {
 
-        public boolean isOf(int index, Handshake process) {
+        public boolean refersTo(int index, Handshake process) {
             return node == index
                     && disk == process.incarnation()
                     && startedAtMillis == process.startedAtMillis();

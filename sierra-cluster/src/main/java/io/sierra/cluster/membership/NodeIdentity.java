@@ -57,7 +57,7 @@ public record NodeIdentity(
     }
 
     /** Returns a copy of this identity that belongs to the given cluster. */
-    public NodeIdentity in(UUID cluster, boolean founding) {
+    public NodeIdentity withCluster(UUID cluster, boolean founding) {
         return new NodeIdentity(nodeIndex, incarnation, cluster, founding);
     }
 }

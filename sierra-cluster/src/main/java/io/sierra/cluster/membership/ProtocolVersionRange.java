@@ -24,7 +24,7 @@ public record ProtocolVersionRange(int newest, int oldest) {
     }
 
     /** Returns the error, with the upgrade step, for a node whose range does not fit. */
-    static String refusalOf(String version, ProtocolVersionRange other) {
+    static String rejectionReason(String version, ProtocolVersionRange other) {
         String step =
                 other.newest < OWN.oldest
                         ? "Upgrade that node to %s first, or stop all nodes and upgrade them together"

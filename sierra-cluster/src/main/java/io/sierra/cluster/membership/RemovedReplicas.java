@@ -44,7 +44,7 @@ public final class RemovedReplicas {
 
     /** Loads the removals, unless they date from a cluster that this node has left. */
     public void load(Device device, @Nullable UUID clusterId) throws IOException {
-        ClusterStateFile.requireFloors(device);
+        ClusterStateFile.requireDeletedLogFloors(device);
         if (device.exists(PATH)) {
             Contents contents = ClusterStateFile.read(device, PATH, Contents.class);
             if (Objects.equals(clusterId, contents.clusterId) && contents.partitions != null) {
@@ -89,16 +89,16 @@ public final class RemovedReplicas {
     /**
      * Returns, by partition id, an upper bound for each log that may have been deleted (rule M7).
      */
-    public Map<Integer, TermIndex> floors() {
+    public Map<Integer, TermIndex> deletedLogFloors() {
         return Collections.unmodifiableMap(floors);
     }
 
-    public @Nullable Removal of(int partitionId) {
+    public @Nullable Removal removalOf(int partitionId) {
         return removals.get(partitionId);
     }
 
     /** Sets the removal of a replica; null if this node holds the replica again. */
-    public void set(int partitionId, @Nullable Removal removal) {
+    public void setRemoval(int partitionId, @Nullable Removal removal) {
         removals.compute(partitionId, (_, _) -> removal);
     }
 }

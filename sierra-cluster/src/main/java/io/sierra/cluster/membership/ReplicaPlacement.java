@@ -96,7 +96,7 @@ public final class ReplicaPlacement {
         int[] nodes = among.stream().mapToInt(Integer::intValue).sorted().toArray();
         String[] zones = new String[step.zones().lastKey() + 1];
         step.zones().forEach((node, zone) -> zones[node] = zone);
-        int limit = step.zoneLimit();
+        int limit = step.maxReplicasPerZone();
         int[][] next =
                 ReplicaBalancer.assign(
                         replicas,

@@ -41,7 +41,7 @@ public record ResizeRequest(
     }
 
     /** Deletes a resize request left over from a previous cluster. */
-    public static void forget(Device device) throws IOException {
+    public static void delete(Device device) throws IOException {
         if (device.exists(PATH)) {
             device.delete(PATH);
             device.syncDirectory("");

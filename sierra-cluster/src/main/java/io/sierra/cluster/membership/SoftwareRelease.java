@@ -9,7 +9,7 @@ package io.sierra.cluster.membership;
 public record SoftwareRelease(String version, int protocol) {
 
     /** Describes what is unavailable while this release runs alongside a newer release. */
-    public String limitsBeside(SoftwareRelease newer) {
+    public String describeMixedVersionLimits(SoftwareRelease newer) {
         return protocol == newer.protocol
                 ? "all commands remain available during the upgrade"
                 : "unavailable until all nodes are upgraded: the new features of " + newer;

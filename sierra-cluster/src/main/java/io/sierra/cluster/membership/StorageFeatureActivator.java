@@ -57,10 +57,10 @@ public final class StorageFeatureActivator {
     /** Access to the other nodes of the cluster. */
     public interface Peers {
         /** Returns true if a message from the node arrived recently. */
-        boolean isHeard(int node);
+        boolean isReachable(int node);
 
         /** Announces the changed {@link Membership#knowledge} and rejects incompatible nodes. */
-        void onKnowledge();
+        void announceFeatures();
     }
 
     /** Creates an activator for which an append waits at most {@code timeout}. */
@@ -93,8 +93,8 @@ public final class StorageFeatureActivator {
     }
 
     /** Publishes the store's features. Call once the store has data or belongs to a cluster. */
-    public void onStore() {
-        membership.onFeatures(store.features());
+    public void publishStoreFeatures() {
+        membership.setEnabledFeatures(store.features());
         usable.addAll(store.features());
     }
 
@@ -111,12 +111,12 @@ public final class StorageFeatureActivator {
             }
             store.addFeature(feature);
         }
-        membership.onFeatures(store.features());
-        peers.onKnowledge();
+        membership.setEnabledFeatures(store.features());
+        peers.announceFeatures();
     }
 
     /** Enables the features that any node uses, and releases waiting appends. Call regularly. */
-    public void update() {
+    public void syncFeatures() {
         if (membership.identity().clusterId() == null) {
             return;
         }
@@ -142,26 +142,26 @@ public final class StorageFeatureActivator {
     }
 
     private boolean isAnnounced(String feature) {
-        return membership.knowledge().needed().contains(feature);
+        return membership.announcedFeatures().needed().contains(feature);
     }
 
     private boolean isInUse(String feature) {
         return wantedSince.containsKey(feature)
                 || store.features().contains(feature)
-                || membership.known().stream()
+                || membership.knownNodes().stream()
                         .filter(membership::isMember)
                         .anyMatch(node -> isAnnouncedBy(node, feature));
     }
 
     private boolean isOnAllResponsiveNodes(String feature) {
         return isAnnounced(feature)
-                && membership.known().stream()
-                        .filter(node -> membership.isMember(node) && peers.isHeard(node))
+                && membership.knownNodes().stream()
+                        .filter(node -> membership.isMember(node) && peers.isReachable(node))
                         .allMatch(node -> isAnnouncedBy(node, feature));
     }
 
     private boolean isAnnouncedBy(int node, String feature) {
-        Handshake hello = membership.helloOf(node);
+        Handshake hello = membership.handshakeOf(node);
         return hello != null && hello.knowledge().needed().contains(feature);
     }
 

@@ -102,7 +102,7 @@ public record Topology(
         /**
          * Returns the most replicas of a partition in one zone: a minority, if that is possible.
          */
-        public int zoneLimit() {
+        public int maxReplicasPerZone() {
             Map<String, Integer> sizes = new HashMap<>();
             zones.values().forEach(zone -> sizes.merge(zone, 1, Integer::sum));
             return IntStream.rangeClosed(
@@ -161,7 +161,7 @@ public record Topology(
     /**
      * Returns true if any step has cells, so that only a release with cells can follow the steps.
      */
-    public boolean involvesCells() {
+    public boolean hasEverUsedCells() {
         return steps.stream().anyMatch(Step::hasCells);
     }
 
@@ -169,12 +169,12 @@ public record Topology(
      * Returns the sorted node indexes at a cluster size. A smaller cluster drops the highest
      * indexes, and a larger cluster adds the lowest unused indexes.
      */
-    public List<Integer> nodesAt(int nodeCount) {
-        return resized(exists() ? steps.getLast().zones.keySet() : Set.of(), nodeCount);
+    public List<Integer> nodesForClusterSize(int nodeCount) {
+        return nodesAfterResize(exists() ? steps.getLast().zones.keySet() : Set.of(), nodeCount);
     }
 
-    /** Like {@link #nodesAt}, for a cluster that consists of {@code nodes}. */
-    public static List<Integer> resized(Collection<Integer> nodes, int nodeCount) {
+    /** Like {@link #nodesForClusterSize}, for a cluster that consists of {@code nodes}. */
+    public static List<Integer> nodesAfterResize(Collection<Integer> nodes, int nodeCount) {
         return Stream.concat(nodes.stream().sorted(), IntStream.range(0, nodeCount).boxed())
                 .distinct()
                 .limit(nodeCount)

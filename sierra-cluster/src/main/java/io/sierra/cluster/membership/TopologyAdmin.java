@@ -34,10 +34,10 @@ public interface TopologyAdmin {
     /**
      * Returns true if every node, even one that is down, has confirmed a protocol version. Blocks.
      */
-    boolean isConfirmed(int protocol) throws IOException;
+    boolean isProtocolConfirmed(int protocol) throws IOException;
 
     /** Returns true if another member has a drill mark that this node does not adopt. Blocks. */
-    boolean hasDrillPeer() throws IOException;
+    boolean hasPeerInRestoreDrill() throws IOException;
 
     /** Plans a resize without starting it. Blocks. */
     Plan planResize(int nodeCount) throws IOException;
@@ -49,10 +49,10 @@ public interface TopologyAdmin {
     void remove(int node) throws IOException;
 
     /** Plans the move into cells without starting it. Blocks. */
-    Plan planCells() throws IOException;
+    Plan planCellMigration() throws IOException;
 
     /**
      * Divides the nodes into cells, into which the replicas then move. Blocks until nodes agree.
      */
-    void moveIntoCells() throws IOException;
+    void migrateToCells() throws IOException;
 }

@@ -50,7 +50,7 @@ public final class TopologyAgreement {
     private final CellPolicy cellPolicy;
     private final Map<Integer, Announcement> announcements = new HashMap<>();
 
-    /** The outcomes that callers of {@link #outcomeOf} wait for. */
+    /** The outcomes that callers of {@link #whenAgreed} wait for. */
     private final List<Outcome> outcomes = new ArrayList<>();
 
     private boolean hasLoggedFeatureFailure;
@@ -83,7 +83,7 @@ public final class TopologyAgreement {
         this.cellPolicy = new CellPolicy(membership);
         Topology stored = read(device, membership.identity().clusterId());
         if (stored.exists()) {
-            membership.onTopology(stored);
+            membership.setTopology(stored);
         }
     }
 
@@ -97,7 +97,7 @@ public final class TopologyAgreement {
     }
 
     /** Encodes a handshake, followed by this node's zone, topology and report. */
-    public byte[] encode(Handshake hello, NodeHealthReport report) {
+    public byte[] encodeHandshake(Handshake hello, NodeHealthReport report) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(hello.encode());
         try {
@@ -109,7 +109,7 @@ public final class TopologyAgreement {
     }
 
     /** Decodes a node's handshake, and records the node's zone and topology. */
-    public Handshake decode(int node, byte[] bytes) throws IOException {
+    public Handshake decodeHandshake(int node, byte[] bytes) throws IOException {
         Handshake hello = Handshake.decode(bytes);
         Announcement announced = announcementIn(bytes);
         announcements.compute(node, (_, _) -> announced);
@@ -120,7 +120,7 @@ public final class TopologyAgreement {
      * Returns the report that follows {@code hello} in a handshake. An unsupported release may send
      * none.
      */
-    public static NodeHealthReport reportIn(byte[] bytes) throws IOException {
+    public static NodeHealthReport decodeHealthReport(byte[] bytes) throws IOException {
         Announcement announced = announcementIn(bytes);
         return announced == null || announced.report == null
                 ? NodeHealthReport.NONE
@@ -149,7 +149,7 @@ public final class TopologyAgreement {
     }
 
     /** Adopts a newer topology, or one that all its nodes want; returns true after a change. */
-    public boolean update() {
+    public boolean adoptLatestTopology() {
         Topology current = membership.topology();
         Topology latest = current;
         for (Map.Entry<Integer, Announcement> peer : announcements.entrySet()) {
@@ -159,13 +159,13 @@ public final class TopologyAgreement {
             }
         }
         if (latest.equals(current) && isUnanimous()) {
-            Step wanted = stepFor(membership.wanted());
+            Step wanted = stepFor(membership.targetSize());
             boolean isZoneMissing =
                     !wanted.hasZones()
                             && currentStep().hasZones()
                             && wanted.zones().keySet().stream()
                                     .anyMatch(node -> !zoneOf(node).isEmpty());
-            latest = isZoneMissing ? current : after(wanted, membership.resize().number());
+            latest = isZoneMissing ? current : after(wanted, membership.resizeRequest().number());
         }
         if (latest.equals(current) && current.awaitsMajority() && isAdoptedByLiveNodes()) {
             // Outranks a concurrent removal or resize that a minority has stored.
@@ -186,7 +186,7 @@ public final class TopologyAgreement {
                             + " applies, and the other nodes resend it after a restart",
                     e);
         }
-        membership.onTopology(latest);
+        membership.setTopology(latest);
         return true;
     }
 
@@ -207,8 +207,8 @@ public final class TopologyAgreement {
     }
 
     private void enableFeatureFor(Topology topology) throws IOException {
-        if (topology.involvesCells()
-                && !membership.knowledge().needed().contains(FormatFeatures.CELLS)) {
+        if (topology.hasEverUsedCells()
+                && !membership.announcedFeatures().needed().contains(FormatFeatures.CELLS)) {
             features.enable(FormatFeatures.CELLS);
         }
     }
@@ -233,18 +233,21 @@ public final class TopologyAgreement {
     /** Returns true if all target nodes are up, want the same size and have the same topology. */
     boolean isUnanimous() {
         return membership.identity().clusterId() != null
-                && membership.resize().equals(membership.latestResize())
-                && membership.topology().nodesAt(membership.wanted().nodeCount()).stream()
+                && membership.resizeRequest().equals(membership.latestResizeRequest())
+                && membership
+                        .topology()
+                        .nodesForClusterSize(membership.targetSize().nodeCount())
+                        .stream()
                         .allMatch(node -> isSelf(node) || agrees(node));
     }
 
     private boolean agrees(int node) {
-        Handshake hello = membership.helloOf(node);
+        Handshake hello = membership.handshakeOf(node);
         Announcement announced = announcements.get(node);
         return isLive(node)
                 && hello != null
                 && announced != null
-                && hello.wanted().equals(membership.wanted())
+                && hello.wanted().equals(membership.targetSize())
                 && announced.topology.equals(membership.topology());
     }
 
@@ -252,7 +255,7 @@ public final class TopologyAgreement {
         ClusterSize size = membership.reportedSize();
         Wanted counts =
                 size.nodeCount() == 0
-                        ? membership.wanted()
+                        ? membership.targetSize()
                         : new Wanted(size.nodeCount(), size.replicationFactor());
         return membership.topology().exists()
                 ? membership.topology().steps().getLast()
@@ -264,7 +267,7 @@ public final class TopologyAgreement {
         SortedMap<Integer, String> zones = new TreeMap<>();
         membership
                 .topology()
-                .nodesAt(wanted.nodeCount())
+                .nodesForClusterSize(wanted.nodeCount())
                 .forEach(node -> zones.put(node, zoneOf(node)));
         if (zones.containsValue("")) {
             zones.replaceAll((_, _) -> "");
@@ -310,14 +313,14 @@ public final class TopologyAgreement {
     public void apply(Topology topology) throws IOException {
         enableFeatureFor(topology);
         write(topology);
-        membership.onTopology(topology);
+        membership.setTopology(topology);
     }
 
     /**
      * Completes once all live nodes, which must be a majority, have the same topology. The result
      * is false if its last step misses the goal, because a concurrent change has won.
      */
-    public Future<Boolean> outcomeOf(Predicate<Step> goal) {
+    public Future<Boolean> whenAgreed(Predicate<Step> goal) {
         outcomes.add(new Outcome(goal, new CompletableFuture<>()));
         return outcomes.getLast().isReached;
     }

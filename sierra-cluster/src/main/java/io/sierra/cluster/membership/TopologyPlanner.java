@@ -62,14 +62,14 @@ public final class TopologyPlanner {
             throws IOException {
         Step current = agreement.currentStep();
         SortedMap<Integer, String> zones = new TreeMap<>(current.zones());
-        String refusal = "cannot remove node " + node + ": ";
+        String rejection = "cannot remove node " + node + ": ";
         if (zones.remove(node) == null) {
             throw new IllegalArgumentException(
-                    refusal + "the index must be one of " + zones.keySet());
+                    rejection + "the index must be one of " + zones.keySet());
         }
         if (zones.size() < minNodes) {
             throw new IllegalArgumentException(
-                    refusal
+                    rejection
                             + "the cluster needs at least %d nodes for its replicas. "
                                     .formatted(minNodes)
                             + remedyForTooFewNodes(node));
@@ -80,27 +80,27 @@ public final class TopologyPlanner {
             boolean isMajorityUp = isMajority(holders, agreement::isLive);
             if (isAffected && !(isMajorityUp && hasLeader.test(id))) {
                 String message =
-                        refusal
+                        rejection
                                 + "partition %d has no leader with a quorum, so the removal could lose events. Start any node that is down, and repeat the command. If disks are permanently lost, first run `sierradb cluster recover-partitions`"
                                         .formatted(id);
                 throw isMajorityUp ? new NoLeaderException(message) : new IOException(message);
             }
         }
         if (!membership.size().isAgreed()) {
-            throw new IOException(refusal + "start all nodes, which must join the cluster once");
+            throw new IOException(rejection + "start all nodes, which must join the cluster once");
         }
         // Two halves of the cluster would each be a majority of the nodes that remain.
         for (Collection<Integer> nodes : List.of(current.zones().keySet(), zones.keySet())) {
             if (!isMajority(nodes, agreement::isLive)) {
                 throw new IOException(
-                        refusal
+                        rejection
                                 + "more than half of the nodes %s must be up. Start or replace the nodes that are down"
                                         .formatted(nodes));
             }
             if (membership.topology().awaitsMajority()
                     || !isMajority(nodes, agreement::hasAdopted)) {
                 throw new IOException(
-                        refusal
+                        rejection
                                 + "the previous change is not confirmed yet. Start or replace any"
                                 + " node that is down, and repeat the command");
             }
@@ -108,7 +108,7 @@ public final class TopologyPlanner {
         Step next = new Step(Math.min(current.replicationFactor(), zones.size()), zones);
         return agreement.append(
                 cellPolicy.applyTo(next, current),
-                Topology.removalAfter(membership.latestResize().number()));
+                Topology.removalAfter(membership.latestResizeRequest().number()));
     }
 
     /**
@@ -117,42 +117,43 @@ public final class TopologyPlanner {
      * @throws IllegalArgumentException if the nodes cannot be divided into cells
      * @throws IOException if the cluster cannot adopt cells now
      */
-    public Topology planCells() throws IOException {
+    public Topology planCellMigration() throws IOException {
         Step current = agreement.currentStep();
         if (current.hasCells()) {
             return membership.topology();
         }
-        String refusal = "cannot move the replicas into cells: ";
+        String rejection = "cannot move the replicas into cells: ";
         List<Integer> down =
                 current.zones().keySet().stream().filter(it -> !agreement.isLive(it)).toList();
         if (!down.isEmpty()) {
             throw new IOException(
-                    refusal
+                    rejection
                             + "all nodes must be up. Start or replace the nodes %s, and repeat the command"
                                     .formatted(down));
         }
         if (!membership.size().isAgreed()
                 || membership.topology().awaitsMajority()
-                || membership.wanted().nodeCount() != current.zones().size()
+                || membership.targetSize().nodeCount() != current.zones().size()
                 || !agreement.isUnanimous()) {
             throw new IOException(
-                    refusal
+                    rejection
                             + "another change of the cluster is pending. Complete it as `sierradb"
                             + " cluster status` advises, and repeat the command");
         }
         String obstacle = CellDivision.obstacleIn(current);
         if (obstacle != null) {
-            throw new IllegalArgumentException(refusal + obstacle);
+            throw new IllegalArgumentException(rejection + obstacle);
         }
         return agreement.append(
                 current.withCells(CellDivision.divide(current, current.effectiveCells())),
-                membership.resize().number());
+                membership.resizeRequest().number());
     }
 
     /** A resize waits for all nodes, so a node that is down can only be replaced. */
     private String remedyForTooFewNodes(int node) {
         int count = agreement.currentStep().zones().size() + 1;
-        List<Integer> nodes = Topology.resized(agreement.currentStep().zones().keySet(), count);
+        List<Integer> nodes =
+                Topology.nodesAfterResize(agreement.currentStep().zones().keySet(), count);
         int added =
                 nodes.stream()
                         .filter(it -> !agreement.currentStep().zones().containsKey(it))

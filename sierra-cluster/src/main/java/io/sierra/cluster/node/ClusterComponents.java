@@ -7,14 +7,14 @@ import io.sierra.cluster.clone.LiveCloneClusterView;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.consistency.CommitVisibilityWaiter;
+import io.sierra.cluster.consistency.CutCoordinator;
 import io.sierra.cluster.consistency.ReadIndexClient;
-import io.sierra.cluster.consistency.SnapshotCoordinator;
 import io.sierra.cluster.consistency.VisibilityBroadcast;
 import io.sierra.cluster.erasure.ClusterErasureReporter;
 import io.sierra.cluster.healing.HealingService;
 import io.sierra.cluster.health.ClockSkewEstimator;
 import io.sierra.cluster.manager.ClusterManager;
-import io.sierra.cluster.manager.MembershipSnapshot;
+import io.sierra.cluster.manager.MembershipView;
 import io.sierra.cluster.manager.NodeAvailabilityMonitor;
 import io.sierra.cluster.manager.NodeRuntime;
 import io.sierra.cluster.manager.OfflineReplicaPoller;
@@ -82,7 +82,7 @@ final class ClusterComponents {
     final ReplicaManager replicas;
     final AppendRouter router;
     final ReadIndexClient readIndex;
-    final SnapshotCoordinator snapshots;
+    final CutCoordinator snapshots;
     final ClusterErasureReporter erasures;
     final VisibilityBroadcast broadcast;
     final PeerHealthMonitors monitors;
@@ -124,8 +124,8 @@ final class ClusterComponents {
         this.transport = shared.transport();
         this.segmentSizeBytes = node.store().segmentSizeBytes();
         this.remote = shared.remote();
-        this.known = remote.known();
-        known.useClock(runtime.nanoClock());
+        this.known = remote.metadataCache();
+        known.setClock(runtime.nanoClock());
         this.onBatch = onBatch;
         this.control =
                 new ControlService(
@@ -135,7 +135,7 @@ final class ClusterComponents {
                         new ControlHandler(shared.ages()));
 
         // Clones, replication and appends
-        shared.table().takeMinimumVotersFrom(this::minimumVoters);
+        shared.table().setMinimumVotersSource(this::minimumVoters);
         this.cloning = newCloneService(device, shared, cloneOptions);
         this.visibility = newVisibilityWaiter();
         this.replicas = newReplicas(shared, node.writerThreads(), deadlineOptions.clock());
@@ -143,7 +143,7 @@ final class ClusterComponents {
 
         // Consistent reads, and the erasure reports that need them
         this.readIndex = newReadIndexClient(shared.table(), replicas, visibility);
-        this.snapshots = newSnapshotCoordinator(replicas, readIndex);
+        this.snapshots = newCutCoordinator(replicas, readIndex);
         this.erasures = newErasureReporter(readIndex, cloning);
         this.broadcast = new VisibilityBroadcast(remote, control, visibility);
 
@@ -158,7 +158,7 @@ final class ClusterComponents {
         this.manager = newManager(shared, device, zone);
         this.recovery = newPartitionRecovery(manager, replicas);
         this.healing = newHealingService();
-        shared.table().onLeaderChanged(this::onLeaderChanged);
+        shared.table().setLeaderChangeListener(this::onLeaderChanged);
         this.deadlines = newDeadlineService(device, deadlineOptions, monitors);
 
         this.threads = runtime.bucketThreads().apply(replicas.agents());
@@ -166,9 +166,9 @@ final class ClusterComponents {
 
     /** Starts the timers and the transport, whose threads may use any component immediately. */
     void joinCluster(PeerTransport.Listener listener) throws IOException {
-        remote.listen(new RemoteListener());
-        manager.resumeFounding();
-        store.onNewFeature(manager::enableFeature);
+        remote.setListener(new RemoteListener());
+        manager.resumeBootstrap();
+        store.setFeatureEnabler(manager::enableFeature);
         manager.startTicks(); // links carry messages before the transport has joined a view
         try {
             transport.start(listener);
@@ -283,21 +283,25 @@ final class ClusterComponents {
                 runtime.randomLong());
     }
 
-    private SnapshotCoordinator newSnapshotCoordinator(
-            ReplicaManager replicas, ReadIndexClient readIndex) {
-        return new SnapshotCoordinator(
+    private CutCoordinator newCutCoordinator(ReplicaManager replicas, ReadIndexClient readIndex) {
+        return new CutCoordinator(
                 options.nodeIndex(),
                 partitioning.partitionCount(),
-                replicas::pause,
+                replicas::pauseWrites,
                 transport::send,
                 this::nodesThatAreUp,
-                readIndex::find);
+                readIndex::requestReadIndex);
     }
 
     private ClusterErasureReporter newErasureReporter(
             ReadIndexClient readIndex, CloneService cloning) {
         return new ClusterErasureReporter(
-                store, remote, control, readIndex::find, this::stallOf, cloning::mayHoldFiles);
+                store,
+                remote,
+                control,
+                readIndex::requestReadIndex,
+                this::stallOf,
+                cloning::mayHoldDonorFiles);
     }
 
     private QuorumTracker newQuorumTracker(ReplicaStateTable table, PeerHealthMonitors monitors) {
@@ -305,7 +309,7 @@ final class ClusterComponents {
                 partitioning.partitionCount(),
                 table,
                 known,
-                monitors.connectivity()::hearsLeader,
+                monitors.connectivity()::isLeaderReachable,
                 runtime.nanoTime());
     }
 
@@ -316,7 +320,7 @@ final class ClusterComponents {
                 this::inventory,
                 known,
                 monitors.connectivity(),
-                monitors.links(),
+                monitors.brokenLinkDetector(),
                 readIndex,
                 this::stall,
                 quorums,
@@ -356,7 +360,7 @@ final class ClusterComponents {
                 options.nodeIndex(),
                 partitioning.partitionCount(),
                 remote,
-                readIndex.rounds(),
+                readIndex.leaderRoundExchange(),
                 this::onRemoteEnd,
                 runtime);
     }
@@ -373,7 +377,7 @@ final class ClusterComponents {
     }
 
     private ReplicaLogGapReport inventory() {
-        return healing.inventory();
+        return healing.logGapReport();
     }
 
     private HealingService newHealingService() {
@@ -384,7 +388,7 @@ final class ClusterComponents {
     private DeadlineService newDeadlineService(
             Device device, DeadlineOptions deadlineOptions, PeerHealthMonitors monitors) {
         return new DeadlineService(
-                store.buckets().stream().map(Bucket::deadlines).toList(),
+                store.buckets().stream().map(Bucket::deadlineScheduler).toList(),
                 partitioning,
                 store.reader(),
                 device,
@@ -402,29 +406,29 @@ final class ClusterComponents {
 
     // ---- Callbacks of the components
 
-    private MembershipSnapshot nodes() {
-        return manager.nodes();
+    private MembershipView nodes() {
+        return manager.membershipView();
     }
 
     private List<Integer> nodesThatAreUp() {
-        return manager.nodes().thatAreUp();
+        return manager.membershipView().liveNodes();
     }
 
     private void onLostData(long incarnation) {
-        manager.onLostData(incarnation);
+        manager.onDataLossReported(incarnation);
     }
 
     /** Returns how many voters a partition needs before it accepts appends (rule M9). */
     private int minimumVoters() {
         return store.restoreState().state().awaitsReplicas()
-                ? options.copiesOn(options.nodeCount()) / 2 + 1
+                ? options.effectiveReplicationFactor(options.nodeCount()) / 2 + 1
                 : 1;
     }
 
     /** Returns true if the leader of a restored partition would reject an append. */
     boolean awaitsReplicas(int partitionId) {
         int minimum = minimumVoters();
-        return minimum > 1 && known.viewOf(partitionId).voters().size() < minimum;
+        return minimum > 1 && known.replicaStateOf(partitionId).voters().size() < minimum;
     }
 
     /** See {@link AppendFeatureGate}. A node that forwards an append may not know the seal yet. */
@@ -442,7 +446,7 @@ final class ClusterComponents {
 
     /** Handles newly committed entries of a bucket, on the bucket's thread. */
     private void onCommitted(int bucketId) {
-        visibility.onBatch(bucketId);
+        visibility.onBatchCommitted(bucketId);
         onBatch.accept(bucketId);
         manager.broadcastIfUrgent();
     }
@@ -453,32 +457,32 @@ final class ClusterComponents {
 
     /** Handles events that have become readable from other nodes. */
     private void onRemoteEnd(int partitionId) {
-        visibility.onEnd(partitionId);
+        visibility.onEndAdvanced(partitionId);
         onBatch.accept(partitioning.bucketOf(partitionId));
     }
 
     /** Switches readers to remote replicas if the local replica is unusable or late. */
     private void onReportedEnd(int partitionId, long end, boolean isLate) {
         if (isLate
-                || !known.isHere(partitionId)
-                || known.routeOf(partitionId) != Route.ONLINE
+                || !known.isLocalVoter(partitionId)
+                || known.readRouteOf(partitionId) != Route.ONLINE
                 || stallOf(partitionId) != null) {
-            remote.onEnd(partitionId, end);
+            remote.onCommittedEnd(partitionId, end);
         }
     }
 
     private @Nullable String stallOf(int partitionId) {
-        return replicas.stallOf(partitioning.bucketOf(partitionId), options.patience());
+        return replicas.stallReason(partitioning.bucketOf(partitionId), options.patience());
     }
 
     /** Returns why replication is stalled; empty if it is not, or if all nodes' disks are full. */
     private String stall() {
-        if (!manager.nodes().isRoomAnywhere()) {
+        if (!manager.membershipView().isRoomAnywhere()) {
             return "";
         }
         return IntStream.range(0, partitioning.bucketCount())
                 .mapToObj(id -> {
-                    String stall = replicas.stallOf(id, options.patience());
+                    String stall = replicas.stallReason(id, options.patience());
                     return stall == null
                             ? ""
                             : "bucket %d cannot store new events: %s".formatted(id, stall);
@@ -495,24 +499,24 @@ final class ClusterComponents {
         }
 
         @Override
-        public List<Integer> heardNodes() {
-            return monitors.connectivity().heardNodes();
+        public List<Integer> reachableNodes() {
+            return monitors.connectivity().reachableNodes();
         }
 
         @Override
-        public boolean hearsMajority() {
-            return monitors.connectivity().hearsMajority();
+        public boolean isMajorityReachable() {
+            return monitors.connectivity().isMajorityReachable();
         }
 
         @Override
-        public boolean isCutOff() {
-            return monitors.connectivity().isCutOff();
+        public boolean isIsolated() {
+            return monitors.connectivity().isIsolated();
         }
     }
 
     private final class HealingPeers implements HealingService.Peers {
         @Override
-        public List<ClusterStatus.Member> others() {
+        public List<ClusterStatus.Member> otherMembers() {
             return nodes().members().stream()
                     .filter(member -> member.index() != options.nodeIndex())
                     .toList();
@@ -520,7 +524,7 @@ final class ClusterComponents {
 
         @Override
         public List<Integer> votersOf(int partitionId) {
-            return known.viewOf(partitionId).voters().stream().map(Member::node).toList();
+            return known.replicaStateOf(partitionId).voters().stream().map(Member::node).toList();
         }
 
         @Override
@@ -539,8 +543,8 @@ final class ClusterComponents {
         }
 
         @Override
-        public Future<Optional<ReplicaLogSummary>> localLogOf(int partitionId) {
-            return replicas.report(partitionId);
+        public Future<Optional<ReplicaLogSummary>> localLogSummary(int partitionId) {
+            return replicas.summarizeLog(partitionId);
         }
     }
 
@@ -554,7 +558,7 @@ final class ClusterComponents {
         @Override
         public EraseStatus erasureProgress(Map<Integer, Long> ends, @Nullable StreamId streamId)
                 throws IOException {
-            return erasures.localStatus(ends, streamId);
+            return erasures.localEraseStatus(ends, streamId);
         }
 
         @Override
@@ -563,19 +567,19 @@ final class ClusterComponents {
         }
 
         @Override
-        public long agedEnd(int partitionId, Duration age) throws IOException {
-            return ages.agedEnd(partitionId, age);
+        public long endSequenceOlderThan(int partitionId, Duration age) throws IOException {
+            return ages.endSequenceOlderThan(partitionId, age);
         }
 
         @Override
         public long clockJumpMillis() {
-            return ages.watch().jumpMillis();
+            return ages.clockJumpDetector().jumpMillis();
         }
     }
 
     private final class RemoteListener implements RemoteReadManager.Listener {
         @Override
-        public void onEnd(int partitionId) {
+        public void onEndAdvanced(int partitionId) {
             onRemoteEnd(partitionId);
         }
 
@@ -585,8 +589,8 @@ final class ClusterComponents {
         }
 
         @Override
-        public void onLeftOut(int partitionId, long configurationIndex) {
-            replicas.onLeftOut(partitionId, configurationIndex);
+        public void onRemovedFromVoters(int partitionId, long configurationIndex) {
+            replicas.onRemovedFromVoters(partitionId, configurationIndex);
         }
     }
 }

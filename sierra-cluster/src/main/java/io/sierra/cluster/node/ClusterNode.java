@@ -5,11 +5,11 @@ import io.sierra.cluster.clone.CloneService;
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.config.CloneOptions;
-import io.sierra.cluster.consistency.ConsistentSnapshot;
+import io.sierra.cluster.consistency.ConsistentCut;
+import io.sierra.cluster.consistency.CutCoordinator;
 import io.sierra.cluster.consistency.ReadBarriers;
-import io.sierra.cluster.consistency.SnapshotCoordinator;
 import io.sierra.cluster.health.UserListTracker;
-import io.sierra.cluster.manager.MembershipSnapshot;
+import io.sierra.cluster.manager.MembershipView;
 import io.sierra.cluster.manager.NodeRuntime;
 import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.membership.ReplicaPlacement;
@@ -19,8 +19,8 @@ import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.replica.ReplicaAgent;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
@@ -100,10 +100,10 @@ public final class ClusterNode implements Cluster {
 
     @Override
     public ClusterStatus status() {
-        MembershipSnapshot nodes = components.manager.nodes();
+        MembershipView nodes = components.manager.membershipView();
         List<ClusterStatus.Partition> partitions = new ArrayList<>();
         for (int id = 0; id < partitionCount; id++) {
-            ReplicaStateSnapshot view = known.viewOf(id);
+            ReplicaStateView view = known.replicaStateOf(id);
             ReplicaPlacement placement = nodes.placement();
             List<Integer> wantedNodes = placement == null ? List.of() : placement.replicasOf(id);
             boolean isForHere = wantedNodes.contains(nodeIndex);
@@ -112,8 +112,8 @@ public final class ClusterNode implements Cluster {
                             id,
                             components.quorums.leaderOf(id, nodes.running()),
                             view.term(),
-                            view.confirmedIndex(),
-                            isForHere || known.isHere(id) ? view.lastIndex() : -1,
+                            view.committedIndex(),
+                            isForHere || known.isLocalVoter(id) ? view.lastIndex() : -1,
                             known.voterNodesOf(view),
                             wantedNodes,
                             view.leaderChanges()));
@@ -138,7 +138,7 @@ public final class ClusterNode implements Cluster {
 
     /** Returns true until a node with an empty store has founded or joined a cluster. */
     public boolean isAwaitingFirstJoin() {
-        return components.manager.isBlank();
+        return components.manager.isEmptyAndUnjoined();
     }
 
     @Override
@@ -154,7 +154,7 @@ public final class ClusterNode implements Cluster {
 
     /** Sets a listener that is called while this node needs another layout to join the cluster. */
     public void onLayoutMismatch(Consumer<Handshake.Layout> listener) {
-        components.manager.onOtherLayout(listener);
+        components.manager.setLayoutMismatchListener(listener);
     }
 
     /** Returns the node index of a partition's leader; -1 if unknown. */
@@ -170,10 +170,10 @@ public final class ClusterNode implements Cluster {
 
     @Override
     public int guaranteedReplicaCount() {
-        MembershipSnapshot nodes = components.manager.nodes();
+        MembershipView nodes = components.manager.membershipView();
         int replicas = Integer.MAX_VALUE;
         for (int id = 0; id < partitionCount; id++) {
-            replicas = Math.min(replicas, nodes.guaranteedReplicas(known.viewOf(id)));
+            replicas = Math.min(replicas, nodes.guaranteedReplicas(known.replicaStateOf(id)));
         }
         return replicas;
     }
@@ -186,7 +186,7 @@ public final class ClusterNode implements Cluster {
         try {
             for (CountDownLatch handedOver :
                     components.replicas.agents().stream()
-                            .map(ReplicaAgent::letOthersLead)
+                            .map(ReplicaAgent::transferLeadership)
                             .toList()) {
                 handedOver.await();
             }
@@ -204,12 +204,12 @@ public final class ClusterNode implements Cluster {
 
     /** Returns why this node can read a partition neither locally nor remotely, or null. */
     public @Nullable Failure failureOf(int partitionId) {
-        if (components.manager.nodes().fence() != null) {
+        if (components.manager.membershipView().fence() != null) {
             return new Failure.PartitionUnreachable(partitionId);
         }
         // Read before the route, because the replica may go offline meanwhile.
         Failure failure = store.failureOf(partitionId);
-        return switch (known.routeOf(partitionId)) {
+        return switch (known.readRouteOf(partitionId)) {
             case FORWARDED -> null;
             case PENDING -> new Failure.PartitionUnreachable(partitionId);
             case FAILED -> failure;
@@ -218,33 +218,35 @@ public final class ClusterNode implements Cluster {
     }
 
     private @Nullable Failure failureOfOnline(int partitionId, @Nullable Failure failure) {
-        if (known.isHere(partitionId)) {
+        if (known.isLocalVoter(partitionId)) {
             return failure;
         }
-        if (known.isKnown(partitionId)) {
+        if (known.isEndKnown(partitionId)) {
             return null; // served by its replicas on other nodes
         }
         return failure == null ? new Failure.PartitionUnreachable(partitionId) : failure;
     }
 
     public boolean hasLocalReplica(int partitionId) {
-        return known.isHere(partitionId);
+        return known.isLocalVoter(partitionId);
     }
 
     public boolean isServedRemotely(int partitionId) {
-        return !known.isHere(partitionId) || known.routeOf(partitionId) == Route.FORWARDED;
+        return !known.isLocalVoter(partitionId)
+                || known.readRouteOf(partitionId) == Route.FORWARDED;
     }
 
     /** Returns the cluster's part of {@link CommitPublisher#availabilityVersion}. */
     public long availabilityVersion() {
-        return components.manager.nodes().fence() == null && known.offline().isIdle()
+        return components.manager.membershipView().fence() == null
+                        && known.offlineReplicaRoutes().isIdle()
                 ? known.version()
                 : CommitPublisher.NO_VERSION;
     }
 
     /** See {@link io.sierra.cluster.Node#readIndex}. */
     public void readIndex(int partitionId, ReadIndexCallback receiver) {
-        components.readIndex.find(partitionId, receiver);
+        components.readIndex.requestReadIndex(partitionId, receiver);
     }
 
     @Override
@@ -254,8 +256,8 @@ public final class ClusterNode implements Cluster {
 
     @Override
     public void awaitVisibleOnAllNodes(int partitionId, long end) {
-        components.broadcast.showOn(
-                components.manager.nodes().thatAreUp().stream()
+        components.broadcast.awaitVisibleOn(
+                components.manager.membershipView().liveNodes().stream()
                         .filter(node -> node != nodeIndex)
                         .toList(),
                 partitionId,
@@ -264,7 +266,7 @@ public final class ClusterNode implements Cluster {
 
     @Override
     public void onVisibilityRequest(IntConsumer listener) {
-        components.broadcast.onShow(listener);
+        components.broadcast.onVisibilityRequest(listener);
     }
 
     /**
@@ -272,14 +274,14 @@ public final class ClusterNode implements Cluster {
      *
      * @param skipsLeaderless whether a partition without a leader gets the end -1
      */
-    public ConsistentSnapshot takeCut(boolean skipsLeaderless) throws IOException {
-        UUID clusterId = components.manager.nodes().clusterId();
+    public ConsistentCut takeCut(boolean skipsLeaderless) throws IOException {
+        UUID clusterId = components.manager.membershipView().clusterId();
         if (clusterId == null) {
             throw new IOException(
                     "the cluster has not formed yet: start all of its nodes before you back it up");
         }
-        SnapshotCoordinator.PartitionEnds found = components.snapshots.find(skipsLeaderless);
-        return new ConsistentSnapshot(
+        CutCoordinator.PartitionEnds found = components.snapshots.takeCut(skipsLeaderless);
+        return new ConsistentCut(
                 StoreMetadata.storeIdOfCluster(clusterId),
                 segmentSizeBytes,
                 store.features(),
@@ -291,8 +293,8 @@ public final class ClusterNode implements Cluster {
 
     /** See {@link StoreStatus#eraseStatusByNode}. */
     public List<NodeErasureStatus> eraseStatusByNode(@Nullable StreamId streamId) {
-        return components.erasures.on(
-                components.manager.nodes().members().stream()
+        return components.erasures.collectErasureStatus(
+                components.manager.membershipView().members().stream()
                         .map(ClusterStatus.Member::index)
                         .toList(),
                 streamId);
@@ -321,7 +323,7 @@ public final class ClusterNode implements Cluster {
 
     @Override
     public void onRewind(QuorumRecoveryRequest.RewindReceiver receiver) {
-        components.recovery.onRewind(receiver);
+        components.recovery.setRewindReceiver(receiver);
     }
 
     /** Starts to heal corrupt segments from other replicas. */

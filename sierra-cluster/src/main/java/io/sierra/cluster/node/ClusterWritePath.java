@@ -24,7 +24,7 @@ final class ClusterWritePath implements WritePath {
     @Override
     public @Nullable Failure offer(AppendRequest request) {
         int partitionId = store.partitioning().partitionOf(request.partitionKey());
-        if (components.manager.nodes().fence() != null) {
+        if (components.manager.membershipView().fence() != null) {
             return new Failure.NoLeader(partitionId);
         }
         if (components.awaitsReplicas(partitionId)) {
@@ -32,14 +32,14 @@ final class ClusterWritePath implements WritePath {
         }
         Failure failure = components.router.offer(request);
         if (failure instanceof Failure.MailboxFull(int bucketId)) {
-            store.buckets().get(bucketId).backPressure().increment(Cause.ROUTER_QUEUE);
+            store.buckets().get(bucketId).backPressureCounts().increment(Cause.ROUTER_QUEUE);
         }
         return failure;
     }
 
     @Override
     public int queuedAppendCount(int bucketId) {
-        return components.replicas.queued(bucketId);
+        return components.replicas.queuedAppendCount(bucketId);
     }
 
     @Override

@@ -22,8 +22,8 @@ final class PeerMessageDispatcher implements PeerTransport.Listener {
     }
 
     @Override
-    public void onHello(int node, long incarnation, byte[] hello) {
-        components.manager.onHello(node, incarnation, hello);
+    public void onHandshake(int node, long incarnation, byte[] hello) {
+        components.manager.onHandshake(node, incarnation, hello);
     }
 
     @Override
@@ -46,10 +46,10 @@ final class PeerMessageDispatcher implements PeerTransport.Listener {
                     MessageKinds.PAUSED,
                     MessageKinds.GO_ON,
                     MessageKinds.SURE,
-                    MessageKinds.REFUSED ->
+                    MessageKinds.REJECTED ->
                     components.snapshots.onMessage(node, ByteBuffer.wrap(message));
             case MessageKinds.READ -> {
-                if (ControlService.handles(message)) {
+                if (ControlService.isControlRequest(message)) {
                     components.control.onRequest(node, message);
                 } else {
                     components.remote.onMessage(node, message);
@@ -74,19 +74,19 @@ final class PeerMessageDispatcher implements PeerTransport.Listener {
 
     private void onHeartbeat(int node, Heartbeat heartbeat) {
         components.monitors.onHeartbeat(node, heartbeat);
-        components.remote.onWatched(node, heartbeat.watched());
+        components.remote.onPeerWatchedPartitions(node, heartbeat.watched());
         components.manager.broadcastIfUrgent();
     }
 
     @Override
     public void onSuspected(int node) {
-        components.monitors.heartbeats().onGone(node);
+        components.monitors.heartbeats().onDisconnected(node);
         // A false suspicion is harmless, because elections start with a pre-vote.
-        components.replicas.onNodeGone(node);
+        components.replicas.onNodeDown(node);
     }
 
     @Override
-    public void onGone(int node, long incarnation) {
-        components.manager.onGone(node, incarnation);
+    public void onNodeDown(int node, long incarnation) {
+        components.manager.onNodeDown(node, incarnation);
     }
 }

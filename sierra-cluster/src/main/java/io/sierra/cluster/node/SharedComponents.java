@@ -37,7 +37,7 @@ public record SharedComponents(
         NodeIdentity identity =
                 NodeIdentity.readOrCreate(
                         device, options.nodeIndex(), ThreadLocalRandom.current().nextLong());
-        DirectoryRole.forgetRecovery(device);
+        DirectoryRole.clearLeftClusterMarker(device);
         store.addFeature(FormatFeatures.REPLICAS);
 
         PeerTransport transport = JGroupsTransport.of(options);

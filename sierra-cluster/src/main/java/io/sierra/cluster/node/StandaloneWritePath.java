@@ -58,10 +58,10 @@ public final class StandaloneWritePath implements WritePath {
                                 /* isEmbedded= */ false),
                         deadlineOptions.clock(),
                         onBatch,
-                        FailFastThreadGroup::onBug);
+                        FailFastThreadGroup::logAndHalt);
         this.deadlines =
                 new DeadlineService(
-                        buckets.stream().map(Bucket::deadlines).toList(),
+                        buckets.stream().map(Bucket::deadlineScheduler).toList(),
                         store.partitioning(),
                         store.reader(),
                         device,
@@ -94,7 +94,7 @@ public final class StandaloneWritePath implements WritePath {
      */
     private void endReplicaWait() {
         try {
-            store.restoreState().update(RestoreState::endingReplicaWait);
+            store.restoreState().update(RestoreState::withReplicaWaitEnded);
         } catch (IOException e) {
             LOG.debug("cannot save the state of the restore", e); // the next start tries again
         }
@@ -102,7 +102,7 @@ public final class StandaloneWritePath implements WritePath {
 
     @Override
     public int queuedAppendCount(int bucketId) {
-        return agents.of(bucketId).queued();
+        return agents.agentFor(bucketId).queuedAppendCount();
     }
 
     @Override

@@ -29,6 +29,6 @@ final class CatchUpBackpressure {
                 isVoter
                         || (isNearlyComplete && voters.size() <= 1)
                         || DurableReplicaState.lastIndexOf(previous, entries) >= append.watermark();
-        return log.admitsHistory(entries, isUrgent) ? entries : List.of();
+        return log.hasDiskSpaceForCatchUp(entries, isUrgent) ? entries : List.of();
     }
 }

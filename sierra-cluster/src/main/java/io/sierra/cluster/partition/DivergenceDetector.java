@@ -26,7 +26,7 @@ final class DivergenceDetector {
         this.state = state;
     }
 
-    /** See {@link PartitionReplica#divergedFrom}. */
+    /** See {@link PartitionReplica#firstDivergentIndex}. */
     long divergedFrom() {
         return search == null ? 0 : search.start();
     }
@@ -52,7 +52,9 @@ final class DivergenceDetector {
     /** Handles entries that do not chain to the local log, although the terms match. */
     void onBrokenChain(List<ReplicaLog.Entry> entries) {
         boolean isOwnLoss = isOwnLoss(log.end().index(), entries);
-        search = LogDivergenceSearch.foundAt(state.promised(), isOwnLoss ? log.guessedFrom() : 1);
+        search =
+                LogDivergenceSearch.foundAt(
+                        state.promised(), isOwnLoss ? log.firstEstimatedLostIndex() : 1);
     }
 
     /**
@@ -93,7 +95,8 @@ final class DivergenceDetector {
             // A search cannot end once the leader has an acknowledgment from within the run.
             search =
                     isOwnLoss(different, append.entries())
-                            ? LogDivergenceSearch.foundAt(append.term(), log.guessedFrom())
+                            ? LogDivergenceSearch.foundAt(
+                                    append.term(), log.firstEstimatedLostIndex())
                             : new LogDivergenceSearch(append.term(), different);
         }
         return different > 0;
@@ -101,8 +104,8 @@ final class DivergenceDetector {
 
     /** Returns true if intact entries differ from the guessed end of the local log (rule L7). */
     private boolean isOwnLoss(long index, List<ReplicaLog.Entry> entries) {
-        return log.guessedFrom() > 0
-                && index >= log.guessedFrom()
+        return log.firstEstimatedLostIndex() > 0
+                && index >= log.firstEstimatedLostIndex()
                 && entries.stream().noneMatch(ReplicaLog.Entry::isLost);
     }
 
@@ -116,7 +119,7 @@ final class DivergenceDetector {
         for (int i = 0; i < entries.size() && index < settled; i++) {
             ReplicaLog.Entry entry = entries.get(i);
             // Logs may diverge inside an expired range, where the hash chain cannot reveal it (X5).
-            index = Math.min(index + entry.span(), settled);
+            index = Math.min(index + entry.indexCount(), settled);
             if (!entry.isLost() && differs(index, entry.term(), settled)) {
                 return index;
             }
@@ -149,7 +152,7 @@ final class DivergenceDetector {
         if (index > settled || term < 0) {
             return false;
         }
-        long known = log.knownTermAt(index);
+        long known = log.cachedTermAt(index);
         if (known >= 0 && (term == known || !log.isLost(index))) {
             return term != known;
         }

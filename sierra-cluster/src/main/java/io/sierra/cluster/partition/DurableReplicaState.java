@@ -59,7 +59,7 @@ final class DurableReplicaState {
                 : "T3: the promised term must increase, not go from " + promised + " to " + term;
         promised = term;
         verifiedIndex = 0;
-        actions.writePromise(term);
+        actions.persistTerm(term);
         writes++;
     }
 
@@ -70,7 +70,7 @@ final class DurableReplicaState {
     void commit(long index) {
         if (index > commitIndex) {
             commitIndex = index;
-            log.confirm(index);
+            log.commitUpTo(index);
         }
     }
 
@@ -79,7 +79,7 @@ final class DurableReplicaState {
      * committed, even if the commit index is still lower (rules X5, L1).
      */
     long settledIndex() {
-        return Math.max(commitIndex, log.lastGoneIndex());
+        return Math.max(commitIndex, log.lastExpiredOrLostIndex());
     }
 
     /** Returns true if the log's last CONFIG entry is committed. */
@@ -100,7 +100,7 @@ final class DurableReplicaState {
 
     /** Returns true if the entries after {@code previous} can be read without a long search. */
     boolean isReadableAfter(long previous) {
-        return log.isTermAtHand(previous) && log.isAtHand(previous + 1);
+        return log.isTermReadyToRead(previous) && log.isEntryReadyToRead(previous + 1);
     }
 
     /**
@@ -124,7 +124,7 @@ final class DurableReplicaState {
         for (int i = 0; i < entries.size(); i++) {
             ReplicaLog.Entry entry = entries.get(i);
             long before = matched;
-            long lastOfEntry = before + entry.span();
+            long lastOfEntry = before + entry.indexCount();
             matched = Math.clamp(settledIndex(), before, lastOfEntry);
             if (entry.isLost()) {
                 matched = Math.clamp(verifiedIndex, matched, lastOfEntry);
@@ -146,7 +146,7 @@ final class DurableReplicaState {
 
     /** Returns the last local entry that provably belongs to the first entry, a lost run (L3). */
     private long lastKept(long settled, long lastOfRun, List<ReplicaLog.Entry> entries) {
-        if (log.hasEndOf(entries.getFirst())) {
+        if (log.hasEntryMatchingEndOf(entries.getFirst())) {
             return lastOfRun;
         }
         if (entries.size() > 1) {
@@ -164,7 +164,7 @@ final class DurableReplicaState {
             long index, long previousIndex, List<ReplicaLog.Entry> entries) {
         int count = 0;
         for (long end = previousIndex; end < index && count < entries.size(); count++) {
-            end += entries.get(count).span();
+            end += entries.get(count).indexCount();
         }
         return entries.subList(0, count);
     }
@@ -182,7 +182,8 @@ final class DurableReplicaState {
     /** Writes entries after {@code previousIndex}; the result is that of {@link #store}. */
     private long writeAfter(long previousIndex, List<ReplicaLog.Entry> entries) {
         assert entries.getFirst().term() <= promised : "A2: entry term exceeds the promised term";
-        assert previousIndex >= log.lastGoneIndex() : "X5: expired entries must not be replaced";
+        assert previousIndex >= log.lastExpiredOrLostIndex()
+                : "X5: expired entries must not be replaced";
         int written = log.write(previousIndex + 1, entries);
         promisedAtWrite = promised;
         if (written < 0) {
@@ -197,7 +198,7 @@ final class DurableReplicaState {
     static long lastIndexOf(long previousIndex, List<ReplicaLog.Entry> entries) {
         long index = previousIndex;
         for (ReplicaLog.Entry entry : entries) {
-            index += entry.span();
+            index += entry.indexCount();
         }
         return index;
     }

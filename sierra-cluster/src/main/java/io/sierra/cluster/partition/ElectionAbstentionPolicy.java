@@ -28,7 +28,7 @@ final class ElectionAbstentionPolicy {
 
     /** Returns true if this replica must neither vote nor campaign. */
     boolean isActive() {
-        if (log.guessedFrom() == 0
+        if (log.firstEstimatedLostIndex() == 0
                 || (leaderlessSinceMillis != NEVER
                         && clock.now() - leaderlessSinceMillis >= MAX_WAIT_MILLIS)) {
             return false;
@@ -43,7 +43,9 @@ final class ElectionAbstentionPolicy {
 
     /** Returns the log end for a pre-vote response, in which a guessed end has the term -1. */
     TermIndex reportedEnd() {
-        return log.guessedFrom() == 0 ? log.end() : new TermIndex(-1, log.end().index());
+        return log.firstEstimatedLostIndex() == 0
+                ? log.end()
+                : new TermIndex(-1, log.end().index());
     }
 
     void onReportedEnd(Member voter, TermIndex end) {

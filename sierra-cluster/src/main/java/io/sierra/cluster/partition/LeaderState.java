@@ -166,7 +166,7 @@ final class LeaderState implements ReplicaRole {
             if (!entries.isEmpty()) {
                 long bytes = 0;
                 for (ReplicaLog.Entry entry : entries) {
-                    next += entry.span(); // an expired range spans several indexes (X5)
+                    next += entry.indexCount(); // an expired range spans several indexes (X5)
                     bytes += entry.lengthBytes();
                 }
                 sent.addLast(new InFlightBatch(next - 1, bytes));
@@ -259,7 +259,7 @@ final class LeaderState implements ReplicaRole {
         return members.stream().noneMatch(progress -> progress.isSilentSince(Long.MAX_VALUE));
     }
 
-    boolean isHeard(MemberProgress progress) {
+    boolean isReachable(MemberProgress progress) {
         return !progress.isSilentSince(clock.now() - 2 * clock.times().roundTrip() / 3);
     }
 
@@ -268,7 +268,7 @@ final class LeaderState implements ReplicaRole {
         MemberProgress progress = of(member);
         return progress != null
                 && !progress.hasLostData
-                && isHeard(progress)
+                && isReachable(progress)
                 && progress.match + maxLag > log.end().index();
     }
 
@@ -305,18 +305,18 @@ final class LeaderState implements ReplicaRole {
     }
 
     /** Returns true if a quorum has not been silent since the given time. */
-    boolean hearsMajority(long millis, VoterConfiguration configuration, Member self) {
-        return votersHeardSince(millis, configuration, self) >= configuration.majority();
+    boolean isMajorityReachable(long millis, VoterConfiguration configuration, Member self) {
+        return votersReachableSince(millis, configuration, self) >= configuration.majority();
     }
 
     /** Counts the voters, including the leader, that have not been silent since the given time. */
-    int votersHeardSince(long millis, VoterConfiguration configuration, Member self) {
+    int votersReachableSince(long millis, VoterConfiguration configuration, Member self) {
         int hearing = 0;
         for (Member voter : configuration.voters()) {
             MemberProgress progress = of(voter);
-            boolean isHeard =
+            boolean isReachable =
                     voter.equals(self) || (progress != null && !progress.isSilentSince(millis));
-            hearing += isHeard ? 1 : 0;
+            hearing += isReachable ? 1 : 0;
         }
         return hearing;
     }

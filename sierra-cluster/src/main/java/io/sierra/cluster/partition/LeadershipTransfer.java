@@ -161,7 +161,8 @@ final class LeadershipTransfer {
     private @Nullable Member bestSuccessor(LeaderState leading) {
         List<Member> voters = log.configuration().voters();
         return leading.members().stream()
-                .filter(progress -> leading.isHeard(progress) && voters.contains(progress.member))
+                .filter(progress ->
+                        leading.isReachable(progress) && voters.contains(progress.member))
                 .max(
                         Comparator.<MemberProgress, Boolean>comparing(
                                         progress -> hasRoom(progress.member))

@@ -36,7 +36,7 @@ final class LogDivergenceSearch {
         long index = append.previous().index();
         compare(index, append.previous().term(), log);
         for (ReplicaLog.Entry entry : append.entries()) {
-            index += entry.span(); // an expired range spans several indexes (X5)
+            index += entry.indexCount(); // an expired range spans several indexes (X5)
             compare(index, entry.isLost() ? -1 : entry.term(), log);
         }
     }

@@ -76,7 +76,7 @@ final class LogReplicator {
 
     /** Returns true while no quorum has responded, so that heartbeats stay frequent (rule S2). */
     private boolean awaitsQuorum(LeaderState leading) {
-        return !leading.hearsMajority(Long.MAX_VALUE, log.configuration(), self);
+        return !leading.isMajorityReachable(Long.MAX_VALUE, log.configuration(), self);
     }
 
     /** Returns true if an entry is uncommitted, or a member lacks an entry or the commit index. */
@@ -153,7 +153,7 @@ final class LogReplicator {
                 && progress.next <= log.end().index()
                 && !progress.isWindowFull()
                 && clock.now() >= progress.throttledUntil
-                && leading.isHeard(progress)
+                && leading.isReachable(progress)
                 && state.isReadableAfter(progress.next - 1);
     }
 
@@ -162,7 +162,7 @@ final class LogReplicator {
         boolean isAhead =
                 isJoining(leading, progress.member)
                         && copyLimits.mustWait(
-                                progress, log.oldSegmentOf(progress.next), clock.now());
+                                progress, log.oldSegmentNumberOf(progress.next), clock.now());
         copiesAt = isAhead ? Math.min(copiesAt, clock.now()) : copiesAt;
         return isAhead;
     }
@@ -192,7 +192,9 @@ final class LogReplicator {
         }
         // An APPEND after index 0 matches every log, and commits or acknowledges nothing (A10).
         long previous =
-                !entries.isEmpty() || log.isTermAtHand(progress.next - 1) ? progress.next - 1 : 0;
+                !entries.isEmpty() || log.isTermReadyToRead(progress.next - 1)
+                        ? progress.next - 1
+                        : 0;
         progress.onRoundSent(leading.round.number(), clock.now());
         progress.sent(entries);
         if (!entries.isEmpty() && isJoining(leading, progress.member)) {
@@ -221,7 +223,7 @@ final class LogReplicator {
     private List<ReplicaLog.Entry> replaceLostRun(
             LeaderState leading, MemberProgress progress, List<ReplicaLog.Entry> own) {
         List<ReplicaLog.Entry> entries = own;
-        if (!own.getFirst().hasGuessedEnd()) {
+        if (!own.getFirst().hasEstimatedEnd()) {
             long since = clock.now() - DONOR_ELECTIONS * clock.times().election();
             progress.relay.start(progress.next - 1, clock.now());
             // Donors send only committed entries, and the commit may depend on this member.
@@ -236,7 +238,7 @@ final class LogReplicator {
                     new ReplicationMessage.Fetch(state.promised(), progress.next - 1);
             entries = progress.relay.replace(own, fetch, donors, actions);
         }
-        entries = log.toSend(entries);
+        entries = log.prepareForSending(entries);
         if (entries.isEmpty()) {
             progress.throttledUntil = clock.now() + clock.times().heartbeat();
         }
@@ -298,7 +300,7 @@ final class LogReplicator {
             // After a restart, a member cannot match a lost entry that it has acknowledged (L3).
             if (ack.match() < progress.match
                     && ack.last() >= progress.match
-                    && log.isTermAtHand(progress.match)
+                    && log.isTermReadyToRead(progress.match)
                     && log.isLost(progress.match)) {
                 progress.match = ack.match();
             }
@@ -308,7 +310,7 @@ final class LogReplicator {
                 progress.throttledUntil = clock.now() + clock.times().heartbeat();
             }
             progress.rewindIndex = next;
-            progress.isProbing = log.oldSegmentOf(next) >= 0;
+            progress.isProbing = log.oldSegmentNumberOf(next) >= 0;
             progress.rewindTo(next);
             leading.beginRound();
             progress.rewindRound = leading.round.number();

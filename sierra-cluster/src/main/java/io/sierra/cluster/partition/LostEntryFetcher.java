@@ -60,7 +60,7 @@ final class LostEntryFetcher {
                 previous = -1;
                 return answer;
             }
-            best = answer.getFirst().span() < best.getFirst().span() ? answer : best;
+            best = answer.getFirst().indexCount() < best.getFirst().indexCount() ? answer : best;
         }
         for (MemberProgress donor : donors) {
             if (!hasAnswerOf(donor)) {

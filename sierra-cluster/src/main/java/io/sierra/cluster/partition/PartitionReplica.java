@@ -132,7 +132,7 @@ public final class PartitionReplica {
     }
 
     /** Returns the leader; null if unknown, or if the election timeout has passed. */
-    public @Nullable Member heardLeader() {
+    public @Nullable Member reachableLeader() {
         return role instanceof ReplicaRole.Probing || isLeaderSilent ? null : leader;
     }
 
@@ -141,7 +141,7 @@ public final class PartitionReplica {
     }
 
     /** Returns the index up to which no other member needs entries from this replica. */
-    public long sharedIndex() {
+    public long fullyReplicatedIndex() {
         return role instanceof LeaderState leading ? leading.sharedIndex() : Long.MAX_VALUE;
     }
 
@@ -151,7 +151,7 @@ public final class PartitionReplica {
     }
 
     /** Returns the commit index: the last log index known to be committed. */
-    public long watermark() {
+    public long committedIndex() {
         return state.commitIndex();
     }
 
@@ -161,7 +161,7 @@ public final class PartitionReplica {
     }
 
     /** Returns true if this replica is an established leader that accepts appends (rule C1). */
-    public boolean isServing() {
+    public boolean isAcceptingAppends() {
         return role instanceof LeaderState leading
                 && state.commitIndex() >= leading.startIndex
                 && leading.successor == null
@@ -170,7 +170,7 @@ public final class PartitionReplica {
     }
 
     /** Returns true if this leader briefly holds appends as its term starts or ends (rule H2). */
-    public boolean isChangingHands() {
+    public boolean isInLeadershipTransition() {
         return role instanceof LeaderState leading
                 && (state.commitIndex() < leading.startIndex || leading.successor != null);
     }
@@ -179,20 +179,21 @@ public final class PartitionReplica {
      * Returns the first index at which the leader lacks entries that are committed locally (rule
      * A9); 0 if there is none. The result may increase while the logs are compared.
      */
-    public long divergedFrom() {
+    public long firstDivergentIndex() {
         return divergence.divergedFrom();
     }
 
     /** Returns the number of the last requested write, to be passed to {@link #onSynced}. */
-    public long writes() {
+    public long lastWriteNumber() {
         return state.writes();
     }
 
     /**
-     * Requests a heartbeat round and returns its number. Once that round {@link #isEchoed}, this
-     * replica is proven to have been the leader during this call (rule C5).
+     * Requests a heartbeat round and returns its number. Once that round {@link
+     * #isRoundAcknowledged}, this replica is proven to have been the leader during this call (rule
+     * C5).
      */
-    public long nextRound() {
+    public long requestHeartbeatRound() {
         if (!(role instanceof LeaderState leading)) {
             throw new IllegalStateException("only a leader can start a heartbeat round");
         }
@@ -201,7 +202,7 @@ public final class PartitionReplica {
     }
 
     /** Returns true if this replica leads and a quorum has acknowledged the heartbeat round. */
-    public boolean isEchoed(long round) {
+    public boolean isRoundAcknowledged(long round) {
         return role instanceof LeaderState leading
                 && leading.isEchoed(round, log.configuration(), self);
     }
@@ -209,7 +210,7 @@ public final class PartitionReplica {
     // ---- Inputs
 
     /** Returns when {@link #onTick} is next due, unless another input arrives first. */
-    public long dueAt() {
+    public long nextTickMillis() {
         if (!(role instanceof LeaderState leading)) {
             return deadline;
         }
@@ -217,7 +218,7 @@ public final class PartitionReplica {
     }
 
     /** Returns true if this replica awaits responses or has messages to {@link #flush}. */
-    public boolean hasNews() {
+    public boolean hasPendingMessages() {
         return switch (role) {
             case ReplicaRole.Follower _ -> false;
             case ReplicaRole.Probing _, ReplicaRole.Candidate _ -> true;
@@ -251,7 +252,7 @@ public final class PartitionReplica {
     }
 
     /** Handles the transport's hint that a node is down, which speeds up an election. */
-    public void onNodeGone(long nowMillis, int node) {
+    public void onNodeDown(long nowMillis, int node) {
         clock.set(nowMillis);
         if (leader != null && leader.node() == node && !(role instanceof LeaderState)) {
             lastHeardMillis = NEVER;
@@ -274,17 +275,17 @@ public final class PartitionReplica {
      * replica. A removed replica never receives that entry, and would otherwise campaign forever
      * (rule M4).
      */
-    public void onLeftOut(long configurationIndex) {
+    public void onRemovedFromVoters(long configurationIndex) {
         leftOutAt = Math.max(leftOutAt, configurationIndex);
     }
 
     /** Sets an upper bound for the end of a log that this replica may have deleted (rule M7). */
-    public void setFloor(TermIndex end) {
+    public void setDeletedLogFloor(TermIndex end) {
         floor = end;
     }
 
     /** Returns the log end that a candidate needs in order to count this replica's vote. */
-    public TermIndex electionEnd() {
+    public TermIndex minLogEndForVote() {
         return isBelowFloor() ? floor : log.end();
     }
 
@@ -307,7 +308,7 @@ public final class PartitionReplica {
      *
      * @return false if the log has changed since it was inspected, or cannot be written
      */
-    public boolean force(long nowMillis, ForcedVoters forced, Runnable onDurable) {
+    public boolean forceVoters(long nowMillis, ForcedVoters forced, Runnable onDurable) {
         clock.set(nowMillis);
         if (state.isDiskFailed()
                 || !self.equals(forced.voters().getFirst())
@@ -326,7 +327,7 @@ public final class PartitionReplica {
     }
 
     /** Allows an idle partition to become dormant, or wakes the partition (rule A11). */
-    public void allowDormancy(long nowMillis, boolean allowed) {
+    public void setDormancyAllowed(long nowMillis, boolean allowed) {
         clock.set(nowMillis);
         dormancy.allow(allowed);
         if (role instanceof LeaderState) {
@@ -344,7 +345,7 @@ public final class PartitionReplica {
     }
 
     /** Replaces the timeouts, including a running election timeout. */
-    public void setTimes(long nowMillis, ReplicationTimeouts changed) {
+    public void setTimeouts(long nowMillis, ReplicationTimeouts changed) {
         clock.set(nowMillis);
         if (role instanceof ReplicaRole.Follower && leader != null && lastHeardMillis != NEVER) {
             deadline = Math.max(deadline, lastHeardMillis + changed.election());
@@ -357,7 +358,7 @@ public final class PartitionReplica {
     }
 
     /** Sets the target voters, in order of preference. */
-    public void setTarget(List<Member> members) {
+    public void setTargetVoters(List<Member> members) {
         reconfigurer.setTarget(members);
         if (role instanceof LeaderState leading) {
             reconfigurer.setMembers(leading);
@@ -365,7 +366,7 @@ public final class PartitionReplica {
     }
 
     /** Starts a leadership transfer because this node is about to stop (rule S3). */
-    public void handOver(long nowMillis) {
+    public void transferLeadership(long nowMillis) {
         clock.set(nowMillis);
         if (role instanceof LeaderState leading) {
             transfer.handOver(leading);
@@ -373,7 +374,7 @@ public final class PartitionReplica {
     }
 
     /** Sets the nodes whose disks are full, as a hint that other nodes should lead (rule S3). */
-    public void setFullNodes(long nowMillis, Set<Integer> nodes) {
+    public void setDiskFullNodes(long nowMillis, Set<Integer> nodes) {
         clock.set(nowMillis);
         transfer.setFullNodes(nodes);
         if (role instanceof LeaderState leading) {
@@ -382,12 +383,12 @@ public final class PartitionReplica {
     }
 
     /** Returns true if this replica leads and another responsive voter has free disk space. */
-    public boolean hearsVoterWithRoom() {
+    public boolean hasReachableVoterWithDiskSpace() {
         return role instanceof LeaderState leading && transfer.hearsVoterWithRoom(leading);
     }
 
     /** Returns true if too few voters have disk space to commit new entries (rule S4). */
-    public boolean isMajorityFull() {
+    public boolean isMajorityDiskFull() {
         return transfer.isMajorityFull();
     }
 
@@ -417,7 +418,7 @@ public final class PartitionReplica {
                 || !configuration.voters().contains(self)
                 || log.configurationIndex() < leftOutAt
                 || isBelowFloor()
-                || !log.hasRoomToLead()) {
+                || !log.hasDiskSpaceToLead()) {
             boolean isVoter =
                     configuration.voters().contains(self) && log.configurationIndex() >= leftOutAt;
             boolean isDormant = dormancy.isAllowed() && !isVoter;
@@ -455,7 +456,7 @@ public final class PartitionReplica {
         }
         abstention.onLeaderMissed();
         boolean isAskedFor = probe.handOver() && probe.term() == state.promised();
-        boolean hearsLeader =
+        boolean isLeaderReachable =
                 role instanceof LeaderState
                         || (leader != null
                                 && clock.now() - lastHeardMillis
@@ -468,7 +469,7 @@ public final class PartitionReplica {
                         abstention.reportedEnd(),
                         divergence.hasDiverged(from)
                                 || abstention.isActive()
-                                || (hearsLeader && !isAskedFor)));
+                                || (isLeaderReachable && !isAskedFor)));
     }
 
     /** Counts a pre-vote response, and campaigns if a quorum hears no leader (rule E3). */
@@ -549,7 +550,7 @@ public final class PartitionReplica {
             actions.send(
                     from,
                     new ReplicationMessage.Promise(
-                            prepare.term(), state.promised(), electionEnd()));
+                            prepare.term(), state.promised(), minLogEndForVote()));
             return;
         }
         if (prepare.term() > state.promised()) {
@@ -557,7 +558,8 @@ public final class PartitionReplica {
             state.promise(prepare.term());
         }
         ReplicationMessage answer =
-                new ReplicationMessage.Promise(prepare.term(), state.promised(), electionEnd());
+                new ReplicationMessage.Promise(
+                        prepare.term(), state.promised(), minLogEndForVote());
         state.whenDurable(() -> actions.send(from, answer));
     }
 
@@ -639,7 +641,7 @@ public final class PartitionReplica {
         entries =
                 from.equals(leader)
                         ? DurableReplicaState.upTo(state.commitIndex(), fetch.from(), entries)
-                        : log.toSend(entries);
+                        : log.prepareForSending(entries);
         TermIndex previous = new TermIndex(log.termAt(fetch.from()), fetch.from());
         boolean isLast =
                 DurableReplicaState.lastIndexOf(fetch.from(), entries) >= log.end().index();
@@ -719,7 +721,7 @@ public final class PartitionReplica {
         yields = 0;
         abstention.onLeaderHeard();
         if (append.watermark() == ReplicationMessage.Append.FORGOTTEN) {
-            actions.onForgotten();
+            actions.onDataLossReported();
             return;
         }
         if (divergence.isDivergent(append)) {
@@ -841,7 +843,7 @@ public final class PartitionReplica {
         assert log.configuration().voters().contains(self) : "E6: only a voter may become leader";
         assert log.end().term() < state.promised()
                 : "T2: the log already has entries of the new term " + state.promised();
-        if (!log.writeStart(state.promised())) {
+        if (!log.writeTermStart(state.promised())) {
             follow(null, clock.times().election()); // the disk is full (S3)
             return;
         }
@@ -923,7 +925,7 @@ public final class PartitionReplica {
         boolean isIrreplaceable =
                 configuration.isGrowingToServe() && configuration.voters().size() == 2;
         if (!isIrreplaceable
-                && !leading.hearsMajority(
+                && !leading.isMajorityReachable(
                         clock.now() - clock.times().election(), configuration, self)) {
             follow(null, clock.times().election());
             return;

@@ -9,10 +9,10 @@ public interface ReplicaActions {
     void send(Member to, ReplicationMessage message);
 
     /** Persists the promised term, which never decreases. */
-    void writePromise(long promised);
+    void persistTerm(long promised);
 
     /** Handles a report that this disk lost data: its replicas must rejoin as new members (A8). */
-    default void onForgotten() {}
+    default void onDataLossReported() {}
 
     /** Receives the time between a request and its response. */
     default void onRoundTrip(long millis) {}

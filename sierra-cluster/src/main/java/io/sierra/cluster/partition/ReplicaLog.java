@@ -29,19 +29,19 @@ public interface ReplicaLog {
         }
 
         /** Returns true for a lost run that no entry followed at its repair (rule L4). */
-        default boolean hasGuessedEnd() {
+        default boolean hasEstimatedEnd() {
             return false;
         }
 
         /** Returns how many log indexes this entry covers: 1, except for a run. */
-        default long span() {
+        default long indexCount() {
             return 1;
         }
 
         /**
          * Returns this expired range without its first indexes; the log recomputes its hash chain.
          *
-         * @param indexes how many to drop: at least one, and fewer than {@link #span}
+         * @param indexes how many to drop: at least one, and fewer than {@link #indexCount}
          */
         default Entry withoutFirst(long indexes) {
             throw new IllegalStateException(
@@ -53,12 +53,12 @@ public interface ReplicaLog {
     TermIndex end();
 
     /** Returns the last index of any expired or lost run, even of length 1; 0 if there is none. */
-    default long lastGoneIndex() {
+    default long lastExpiredOrLostIndex() {
         return 0;
     }
 
     /** Returns an index after which the log has no accepted loss (rule M8). */
-    default long lossBound() {
+    default long acceptedLossUpperBound() {
         return 0;
     }
 
@@ -68,7 +68,7 @@ public interface ReplicaLog {
     }
 
     /** Returns the first index of the lost runs with a guessed end that end the log, or 0 (L7). */
-    default long guessedFrom() {
+    default long firstEstimatedLostIndex() {
         return 0;
     }
 
@@ -78,12 +78,12 @@ public interface ReplicaLog {
     }
 
     /** Returns true if an uncommitted entry has the last index and the digest of a lost run. */
-    default boolean hasEndOf(Entry lostRun) {
+    default boolean hasEntryMatchingEndOf(Entry lostRun) {
         return false;
     }
 
     /** Returns the entries as they may be sent. */
-    default List<Entry> toSend(List<Entry> entries) {
+    default List<Entry> prepareForSending(List<Entry> entries) {
         return entries;
     }
 
@@ -91,7 +91,7 @@ public interface ReplicaLog {
     long termAt(long index);
 
     /** Like {@link #termAt}, but negative if the disk would have to be read for it. */
-    default long knownTermAt(long index) {
+    default long cachedTermAt(long index) {
         return termAt(index);
     }
 
@@ -99,17 +99,17 @@ public interface ReplicaLog {
      * Returns true if {@link #entriesFrom} needs no long search for this index. Otherwise the log
      * searches in the background, and the replica is flushed afterwards.
      */
-    default boolean isAtHand(long index) {
+    default boolean isEntryReadyToRead(long index) {
         return true;
     }
 
     /** Returns the number of the segment with this entry, or -1 if the entry is recent. */
-    default int oldSegmentOf(long index) {
+    default int oldSegmentNumberOf(long index) {
         return -1;
     }
 
-    /** Like {@link #isAtHand}, but for {@link #termAt}. */
-    default boolean isTermAtHand(long index) {
+    /** Like {@link #isEntryReadyToRead}, but for {@link #termAt}. */
+    default boolean isTermReadyToRead(long index) {
         return true;
     }
 
@@ -138,17 +138,17 @@ public interface ReplicaLog {
      *
      * @param isUrgent whether a quorum may come to depend on the entries
      */
-    default boolean admitsHistory(List<Entry> entries, boolean isUrgent) {
+    default boolean hasDiskSpaceForCatchUp(List<Entry> entries, boolean isUrgent) {
         return true;
     }
 
     /** Returns true if there is disk space for the START entry of a new term. */
-    default boolean hasRoomToLead() {
+    default boolean hasDiskSpaceToLead() {
         return true;
     }
 
     /** Appends the START entry of a new term; returns false if the disk is full. */
-    boolean writeStart(long term);
+    boolean writeTermStart(long term);
 
     /** Appends a CONFIG entry; returns false if the disk is full. */
     boolean writeConfiguration(long term, VoterConfiguration configuration);
@@ -159,5 +159,5 @@ public interface ReplicaLog {
     long configurationIndex();
 
     /** Commits all entries up to this index, which makes them visible to readers. */
-    void confirm(long index);
+    void commitUpTo(long index);
 }

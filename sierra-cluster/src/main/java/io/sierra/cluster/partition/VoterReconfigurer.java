@@ -49,7 +49,7 @@ final class VoterReconfigurer {
     /** Returns true if fewer voters respond than the partition should have. */
     boolean lacksReplica(LeaderState leading) {
         long since = clock.now() - clock.times().election();
-        return leading.votersHeardSince(since, log.configuration(), self) < target.size();
+        return leading.votersReachableSince(since, log.configuration(), self) < target.size();
     }
 
     void onStoppedLeading() {
@@ -96,7 +96,7 @@ final class VoterReconfigurer {
     }
 
     private boolean isShort() {
-        return log.end().index() < LeaderState.NEARLY_COMPLETE && log.oldSegmentOf(1) < 0;
+        return log.end().index() < LeaderState.NEARLY_COMPLETE && log.oldSegmentNumberOf(1) < 0;
     }
 
     private static long copiedBy(List<Member> joining, LeaderState leading) {
@@ -185,8 +185,8 @@ final class VoterReconfigurer {
      */
     private boolean canFinishCopy(MemberProgress progress) {
         return progress.hasAnswered()
-                && progress.match >= log.lossBound()
-                && log.oldSegmentOf(progress.match + 1) < 0;
+                && progress.match >= log.acceptedLossUpperBound()
+                && log.oldSegmentNumberOf(progress.match + 1) < 0;
     }
 
     /** Returns true if the voter has lost data or its node has a new incarnation (rule M5). */

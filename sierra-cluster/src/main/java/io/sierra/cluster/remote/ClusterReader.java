@@ -88,7 +88,7 @@ final class ClusterReader implements NodeReader {
         this.timeout = timeout;
         this.onEndAdvanced = onEndAdvanced;
         this.prefetched = null;
-        this.jumps = new SequenceJumpCache(id -> known.routeOf(id) == Route.FAILED);
+        this.jumps = new SequenceJumpCache(id -> known.readRouteOf(id) == Route.FAILED);
         this.root = this;
         this.nearby = new ClusterReader(this, /* others= */ null, Duration.ZERO, null);
         this.withoutRetries = new ClusterReader(this, others, Duration.ZERO, null);
@@ -118,7 +118,7 @@ final class ClusterReader implements NodeReader {
     }
 
     @Override
-    public NodeReader batching() {
+    public NodeReader withBatching() {
         return others == null
                 ? this
                 : new ClusterReader(this, others, timeout, new PrefetchedScans(others));
@@ -140,7 +140,7 @@ final class ClusterReader implements NodeReader {
     }
 
     @Override
-    public @Nullable NodeReader handOverPrefetched() {
+    public @Nullable NodeReader transferPrefetchedEvents() {
         return prefetched == null || prefetched.isEmpty()
                 ? null
                 : new ClusterReader(this, others, timeout, prefetched.handOver());
@@ -169,12 +169,12 @@ final class ClusterReader implements NodeReader {
     }
 
     @Override
-    public boolean isNear(int partitionId) {
+    public boolean isLocal(int partitionId) {
         return isLocal(partitionId, known.endOf(partitionId));
     }
 
     @Override
-    public NodeReader nearby() {
+    public NodeReader localOnly() {
         return nearby;
     }
 
@@ -184,22 +184,22 @@ final class ClusterReader implements NodeReader {
     }
 
     @Override
-    public @Nullable EventReader cached(
+    public @Nullable EventReader cachedReader(
             StreamId streamId, PartitionKey partitionKey, long watermark) {
         return isLocal(partitioning.partitionOf(partitionKey), watermark)
-                ? store.cached(streamId, partitionKey, watermark)
+                ? store.cachedReader(streamId, partitionKey, watermark)
                 : null;
     }
 
     @Override
-    public @Nullable EventReader cached(EventId id) {
-        return isNear(partitioning.partitionNamedBy(id)) ? store.cached(id) : null;
+    public @Nullable EventReader cachedReader(EventId id) {
+        return isLocal(partitioning.partitionNamedBy(id)) ? store.cachedReader(id) : null;
     }
 
     /** Reads ahead in this node's store only. */
     @Override
-    public BatchReadPrefetcher readAhead() {
-        return store.readAhead();
+    public BatchReadPrefetcher newPrefetcher() {
+        return store.newPrefetcher();
     }
 
     private boolean isLocal(int partitionId, long watermark) {
@@ -210,7 +210,7 @@ final class ClusterReader implements NodeReader {
     }
 
     private boolean isForwarded(int partitionId) {
-        return known.routeOf(partitionId) == Route.FORWARDED;
+        return known.readRouteOf(partitionId) == Route.FORWARDED;
     }
 
     /**
@@ -226,8 +226,9 @@ final class ClusterReader implements NodeReader {
      * store reports a failure of its own instead, for example while the partition is loading.
      */
     private boolean isUnknown(int partitionId) {
-        return switch (known.routeOf(partitionId)) {
-            case ONLINE -> !known.isKnown(partitionId) && storeFailures.apply(partitionId) == null;
+        return switch (known.readRouteOf(partitionId)) {
+            case ONLINE ->
+                    !known.isEndKnown(partitionId) && storeFailures.apply(partitionId) == null;
             case PENDING -> true;
             case FORWARDED, FAILED -> false;
         };
@@ -238,7 +239,7 @@ final class ClusterReader implements NodeReader {
             throw new PartitionUnreachableException(partitionId, "no current replica is known");
         }
         if (known.endOf(partitionId) > localEnd(partitionId)
-                && known.routeOf(partitionId) == Route.FAILED) {
+                && known.readRouteOf(partitionId) == Route.FAILED) {
             requireOnline(partitionId);
         }
     }
@@ -284,7 +285,7 @@ final class ClusterReader implements NodeReader {
 
     /** Extracts an event's scan position: its stream version or partition sequence. */
     private interface PositionExtractor {
-        long of(EventPage event);
+        long positionOf(EventPage event);
     }
 
     @Override
@@ -419,7 +420,7 @@ final class ClusterReader implements NodeReader {
     }
 
     @Override
-    public SequenceJumps jumps(int partitionId) throws IOException {
+    public SequenceJumps sequenceJumps(int partitionId) throws IOException {
         return jumps.get(partitionId, this);
     }
 
@@ -434,7 +435,7 @@ final class ClusterReader implements NodeReader {
 
     /** Builds the request for the remainder of a range. */
     private interface ScanRequestFactory {
-        ReadRequest of(ScanRange rest, long count);
+        ReadRequest create(ScanRange rest, long count);
     }
 
     /**
@@ -458,14 +459,14 @@ final class ClusterReader implements NodeReader {
         long left = count;
         while (true) {
             long afterLastEvent = range.isBackwards() ? wanted.last() : wanted.first();
-            try (ReadResponse.Found answer = pageOf(rest.of(wanted, left), wait)) {
+            try (ReadResponse.Found answer = pageOf(rest.create(wanted, left), wait)) {
                 EventPage page = new EventPage(answer.events(), answer.reservation());
                 while (page.next()) {
                     if (left == 0) {
-                        return position.of(page);
+                        return position.positionOf(page);
                     }
                     if (!page.isSkipped()) {
-                        afterLastEvent = position.of(page) + step;
+                        afterLastEvent = position.positionOf(page) + step;
                         left = visitor.onEvent(page) ? left - 1 : 0;
                     } else if (!skips.listener()
                             .onSkipped(page.partitionSequence(), page.skippedEnd())) {
@@ -473,8 +474,8 @@ final class ClusterReader implements NodeReader {
                     }
                 }
                 long next = answer.value();
-                if (budget != null && ScanSkipBudget.hasPaused(afterLastEvent, next)) {
-                    budget.spendAll();
+                if (budget != null && ScanSkipBudget.hasRemoteScanPaused(afterLastEvent, next)) {
+                    budget.exhaust();
                     return next;
                 }
                 if (next == ScanRange.NO_MORE
@@ -538,13 +539,13 @@ final class ClusterReader implements NodeReader {
     }
 
     @Override
-    public TrimTombstoneMetadata trimHistory(
+    public TrimTombstoneMetadata latestTrimMetadata(
             StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         return read(
                 partitionId,
                 watermark,
-                () -> store.trimHistory(streamId, partitionKey, watermark),
+                () -> store.latestTrimMetadata(streamId, partitionKey, watermark),
                 wait -> remoteTrimHistory(streamId, partitionKey, watermark, wait));
     }
 
@@ -554,17 +555,19 @@ final class ClusterReader implements NodeReader {
         ReadResponse.Found answer =
                 lookUp(StreamProperty.TRIM_HISTORY, streamId, partitionKey, watermark, wait);
         return new TrimTombstoneMetadata(
-                answer.value(), new MessageReader(answer.events()).int64(), /* isByAge= */ false);
+                answer.value(),
+                new MessageReader(answer.events()).readLong(),
+                /* isByAge= */ false);
     }
 
     @Override
-    public long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+    public long generationStartVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         return read(
                 partitionId,
                 watermark,
-                () -> store.generationStart(streamId, partitionKey, watermark),
+                () -> store.generationStartVersion(streamId, partitionKey, watermark),
                 wait ->
                         lookUp(
                                         StreamProperty.GENERATION_START,
@@ -583,7 +586,7 @@ final class ClusterReader implements NodeReader {
     @Override
     public boolean get(EventId id, PrefetchedLookup hint, EventVisitor visitor) throws IOException {
         int named = partitioning.partitionNamedBy(id);
-        boolean isNamedNear = isNear(named);
+        boolean isNamedNear = isLocal(named);
         if (!isNamedNear && find(id, List.of(wholeOf(named)), visitor, timeout)) {
             return true;
         }
@@ -624,7 +627,7 @@ final class ClusterReader implements NodeReader {
         return false;
     }
 
-    /** Like {@link #isNear}, but a replica that lags now never counts, even once it catches up. */
+    /** Like {@link #isLocal}, but a replica that lags now never counts, even once it catches up. */
     private IntPredicate nearFromNowOn() {
         BitSet lagging = new BitSet();
         for (int id = 0; id < partitioning.partitionCount(); id++) {
@@ -633,7 +636,7 @@ final class ClusterReader implements NodeReader {
                 lagging.set(id);
             }
         }
-        return id -> !lagging.get(id) && isNear(id);
+        return id -> !lagging.get(id) && isLocal(id);
     }
 
     private boolean findInRemotePartitions(
@@ -754,7 +757,7 @@ final class ClusterReader implements NodeReader {
     }
 
     private interface LocalListing<T> {
-        T of(long[] watermarks) throws IOException;
+        T list(long[] watermarks) throws IOException;
     }
 
     /** Returns partial listings, taking each partition from exactly one replica. */
@@ -768,7 +771,7 @@ final class ClusterReader implements NodeReader {
         List<MessageReader> responses = listRemotely(extractRemote(here), request, timeout);
         List<T> listings = new ArrayList<>();
         try {
-            listings.add(local.of(here));
+            listings.add(local.list(here));
         } catch (IOException e) {
             responses.addAll(
                     RemoteReadFallback.after(
@@ -817,7 +820,7 @@ final class ClusterReader implements NodeReader {
         List<ReadRequest.PartitionBound> remoteParts = new ArrayList<>();
         for (int partitionId = 0; partitionId < watermarks.length; partitionId++) {
             if ((watermarks[partitionId] > 0 && !isHere(partitionId, watermarks[partitionId]))
-                    || known.isInConflict(partitionId)) {
+                    || known.hasDiverged(partitionId)) {
                 remoteParts.add(
                         new ReadRequest.PartitionBound(partitionId, watermarks[partitionId]));
                 watermarks[partitionId] = 0;

@@ -34,7 +34,7 @@ sealed interface ControlRequest {
     /** Requests a node's unconfirmed clock jump in milliseconds; 0 if there is none. */
     record ClockJump() implements ControlRequest {}
 
-    static boolean isCode(int code) {
+    static boolean isControlRequestCode(int code) {
         return switch (code) {
             case ERASURE_PROGRESS, MAKE_VISIBLE, AGED_END, CLOCK_JUMP -> true;
             default -> false;
@@ -44,34 +44,37 @@ sealed interface ControlRequest {
     default void write(MessageWriter out) {
         switch (this) {
             case ErasureProgress(var ends, var streamId) -> {
-                out.code(ERASURE_PROGRESS).bytes(streamId == null ? new byte[0] : streamId.utf8());
-                out.list(ends.entrySet(), end -> out.number(end.getKey()).number(end.getValue()));
+                out.writeTypeCode(ERASURE_PROGRESS)
+                        .writeBytes(streamId == null ? new byte[0] : streamId.utf8());
+                out.writeList(
+                        ends.entrySet(),
+                        end -> out.writeVarLong(end.getKey()).writeVarLong(end.getValue()));
             }
             case MakeVisible(int partitionId, long end) ->
-                    out.code(MAKE_VISIBLE).number(partitionId).number(end);
+                    out.writeTypeCode(MAKE_VISIBLE).writeVarLong(partitionId).writeVarLong(end);
             case AgedEnd(int partitionId, long ageMillis) ->
-                    out.code(AGED_END).number(partitionId).number(ageMillis);
-            case ClockJump _ -> out.code(CLOCK_JUMP);
+                    out.writeTypeCode(AGED_END).writeVarLong(partitionId).writeVarLong(ageMillis);
+            case ClockJump _ -> out.writeTypeCode(CLOCK_JUMP);
         }
     }
 
     /** Decodes a request; throws a {@link RuntimeException} if it is malformed or unknown. */
     static ControlRequest read(MessageReader in) {
-        int code = in.code();
+        int code = in.readTypeCode();
         return switch (code) {
             case ERASURE_PROGRESS -> {
-                byte[] streamId = in.bytes();
+                byte[] streamId = in.readBytes();
                 SortedMap<Integer, Long> ends = new TreeMap<>();
-                for (int left = in.count(); left > 0; left--) {
-                    ends.put(in.smallNumber(), in.number());
+                for (int left = in.readCount(); left > 0; left--) {
+                    ends.put(in.readVarInt(), in.readVarLong());
                 }
                 yield new ErasureProgress(
                         ends, streamId.length == 0 ? null : StreamId.ofUtf8(streamId));
             }
-            case MAKE_VISIBLE -> new MakeVisible(in.smallNumber(), in.number());
-            case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
+            case MAKE_VISIBLE -> new MakeVisible(in.readVarInt(), in.readVarLong());
+            case AGED_END -> new AgedEnd(in.readVarInt(), in.readVarLong());
             case CLOCK_JUMP -> new ClockJump();
-            default -> throw MessageReader.unknown("request", code);
+            default -> throw MessageReader.unknownCodeError("request", code);
         };
     }
 }

@@ -58,7 +58,7 @@ public final class ControlService implements AutoCloseable {
         void awaitVisible(int partitionId, long end);
 
         /** Returns the exclusive end of the sequences stored locally for at least {@code age}. */
-        long agedEnd(int partitionId, Duration age) throws IOException;
+        long endSequenceOlderThan(int partitionId, Duration age) throws IOException;
 
         /** Returns the unconfirmed jump of the local clock; 0 if there is none. */
         long clockJumpMillis();
@@ -79,11 +79,11 @@ public final class ControlService implements AutoCloseable {
      * @param streamId the stream whose erasures to report; null for all streams
      * @throws IOException if the node does not respond; the message says why
      */
-    public EraseStatus erasuresOn(int node, List<Long> ends, @Nullable StreamId streamId)
+    public EraseStatus fetchEraseStatus(int node, List<Long> ends, @Nullable StreamId streamId)
             throws IOException {
         SortedMap<Integer, Long> votedEnds = new TreeMap<>();
         for (int id = 0; id < ends.size(); id++) {
-            if (remote.known().isVoter(node, id)) {
+            if (remote.metadataCache().isVoter(node, id)) {
                 votedEnds.put(id, ends.get(id));
             }
         }
@@ -114,10 +114,10 @@ public final class ControlService implements AutoCloseable {
     }
 
     /** Returns the exclusive end of the sequences that a quorum has stored for {@code age}. */
-    public long agedEnd(int partitionId, Duration age) {
+    public long endSequenceOlderThan(int partitionId, Duration age) {
         ControlRequest request = new ControlRequest.AgedEnd(partitionId, age.toMillis());
         long[] ends =
-                remote.known().viewOf(partitionId).voters().stream()
+                remote.metadataCache().replicaStateOf(partitionId).voters().stream()
                         .mapToLong(voter -> numberFrom(voter.node(), request))
                         .sorted()
                         .toArray();
@@ -125,7 +125,7 @@ public final class ControlService implements AutoCloseable {
     }
 
     /** Returns the unconfirmed jump of a node's clock in milliseconds; 0 if it reports none. */
-    public long clockJumpOn(int node) {
+    public long fetchClockJumpMillis(int node) {
         return numberFrom(node, new ControlRequest.ClockJump());
     }
 
@@ -149,21 +149,22 @@ public final class ControlService implements AutoCloseable {
         }
         byte[] response = respond(node, /* number= */ 0, () -> request).toBytes();
         MessageReader in = new MessageReader(response);
-        var _ = in.code();
-        var _ = in.int64();
+        var _ = in.readTypeCode();
+        var _ = in.readLong();
         return ReadResponse.read(in);
     }
 
     /** Returns true if a message of the kind {@link MessageKinds#READ} is for this service. */
-    public static boolean handles(byte[] message) {
-        return message.length > CODE_OFFSET && ControlRequest.isCode(message[CODE_OFFSET]);
+    public static boolean isControlRequest(byte[] message) {
+        return message.length > CODE_OFFSET
+                && ControlRequest.isControlRequestCode(message[CODE_OFFSET]);
     }
 
-    /** Serves a message that this service {@link #handles}. Never blocks. */
+    /** Serves a message that this service {@link #isControlRequest}. Never blocks. */
     public void onRequest(int node, byte[] message) {
         MessageReader in = new MessageReader(message);
-        var _ = in.code();
-        long number = in.int64();
+        var _ = in.readTypeCode();
+        long number = in.readLong();
         try {
             threads.execute(() -> send(node, respond(node, number, () -> ControlRequest.read(in))));
         } catch (RejectedExecutionException _) {
@@ -176,9 +177,9 @@ public final class ControlService implements AutoCloseable {
     }
 
     private MessageWriter respond(int node, long number, Supplier<ControlRequest> request) {
-        MessageWriter out = ReadResponse.begin(number).code(ReadResponse.FOUND);
+        MessageWriter out = ReadResponse.begin(number).writeTypeCode(ReadResponse.FOUND);
         try {
-            ReadResponse.endFound(out, execute(request.get(), out));
+            ReadResponse.finishFoundResponse(out, execute(request.get(), out));
             return out;
         } catch (IOException e) {
             return ReadResponse.unavailable(number, String.valueOf(e.getMessage()));
@@ -200,7 +201,8 @@ public final class ControlService implements AutoCloseable {
             }
             case ControlRequest.AgedEnd(int partitionId, long ageMillis) ->
                     remote.canServe(partitionId)
-                            ? handler.agedEnd(partitionId, Duration.ofMillis(ageMillis))
+                            ? handler.endSequenceOlderThan(
+                                    partitionId, Duration.ofMillis(ageMillis))
                             : 0;
             case ControlRequest.ClockJump _ -> handler.clockJumpMillis();
         };

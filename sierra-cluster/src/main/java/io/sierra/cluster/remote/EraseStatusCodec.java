@@ -12,17 +12,17 @@ final class EraseStatusCodec {
 
     static void write(EraseStatus status, MessageWriter out) {
         String problem = status.problem();
-        out.number(status.waiting())
-                .number(status.segmentsLeft())
-                .number(status.oldestMillis())
-                .text(problem == null ? "" : problem);
+        out.writeVarLong(status.waiting())
+                .writeVarLong(status.segmentsLeft())
+                .writeVarLong(status.oldestMillis())
+                .writeString(problem == null ? "" : problem);
     }
 
     static EraseStatus read(MessageReader in) {
-        int waiting = in.smallNumber();
-        int segmentsLeft = in.smallNumber();
-        long oldestMillis = in.number();
-        String problem = in.text();
+        int waiting = in.readVarInt();
+        int segmentsLeft = in.readVarInt();
+        long oldestMillis = in.readVarLong();
+        String problem = in.readString();
         return new EraseStatus(
                 waiting, segmentsLeft, oldestMillis, problem.isEmpty() ? null : problem);
     }

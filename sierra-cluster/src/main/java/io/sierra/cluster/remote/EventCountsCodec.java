@@ -13,16 +13,18 @@ final class EventCountsCodec {
     private EventCountsCodec() {}
 
     static void write(EventCounts counts, MessageWriter out) {
-        out.number(counts.streams()).number(counts.events()).number(counts.groups().size());
-        counts.groups().forEach((group, count) -> out.text(group).number(count));
+        out.writeVarLong(counts.streams())
+                .writeVarLong(counts.events())
+                .writeVarLong(counts.groups().size());
+        counts.groups().forEach((group, count) -> out.writeString(group).writeVarLong(count));
     }
 
     static EventCounts read(MessageReader in) {
-        long streams = in.number();
-        long events = in.number();
+        long streams = in.readVarLong();
+        long events = in.readVarLong();
         TreeMap<String, Long> groups = new TreeMap<>();
-        for (int left = in.count(); left > 0; left--) {
-            groups.put(in.text(), in.number());
+        for (int left = in.readCount(); left > 0; left--) {
+            groups.put(in.readString(), in.readVarLong());
         }
         return new EventCounts(streams, events, groups);
     }

@@ -78,7 +78,7 @@ final class EventPage implements EventView {
 
     static void write(EventView event, MessageWriter out) {
         byte[] name = event.storedName();
-        out.room(HEADER_LENGTH)
+        out.ensureCapacity(HEADER_LENGTH)
                 .putLong(event.eventIdMostSignificantBits())
                 .putLong(event.eventIdLeastSignificantBits())
                 .putLong(event.partitionKeyMostSignificantBits())
@@ -93,14 +93,14 @@ final class EventPage implements EventView {
                 .putInt(event.isErased() ? ~name.length : name.length)
                 .putInt(event.metadataLengthBytes())
                 .putInt(event.payloadLengthBytes());
-        event.copyStreamId(out.room(event.streamIdLengthBytes()));
-        out.room(name.length).put(name);
-        event.copyMetadata(out.room(event.metadataLengthBytes()));
-        event.copyPayload(out.room(event.payloadLengthBytes()));
+        event.copyStreamId(out.ensureCapacity(event.streamIdLengthBytes()));
+        out.ensureCapacity(name.length).put(name);
+        event.copyMetadata(out.ensureCapacity(event.metadataLengthBytes()));
+        event.copyPayload(out.ensureCapacity(event.payloadLengthBytes()));
     }
 
     static void writeSkipped(long first, long end, MessageWriter out) {
-        out.room(HEADER_LENGTH)
+        out.ensureCapacity(HEADER_LENGTH)
                 .put(new byte[SEQUENCE])
                 .putLong(first)
                 .putLong(end)

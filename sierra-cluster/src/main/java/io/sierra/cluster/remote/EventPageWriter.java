@@ -15,7 +15,7 @@ final class EventPageWriter implements EventVisitor, AutoCloseable {
 
     private final Semaphore largeResponses;
     private boolean hasPermit;
-    private int refusedBytes;
+    private int rejectedBytes;
 
     /**
      * Creates a writer.
@@ -35,13 +35,15 @@ final class EventPageWriter implements EventVisitor, AutoCloseable {
         int restBytes = EventPage.lengthOf(event) + ReadResponse.TRAILER_BYTES;
         int responseBytes = out.lengthBytes() + restBytes;
         if (responseBytes > allowedBytes) {
-            refusedBytes = responseBytes;
+            rejectedBytes = responseBytes;
             return false;
         }
         if (responseBytes > ReadResponse.SMALL_BYTES) {
             largeResponses.acquireUninterruptibly();
             hasPermit = true;
-            var _ = out.room(restBytes); // the final size, so that the response is never copied
+            var _ =
+                    out.ensureCapacity(
+                            restBytes); // the final size, so that the response is never copied
         }
         EventPage.write(event, out);
         return out.lengthBytes() < RemoteReadService.PAGE_BYTES;
@@ -54,8 +56,8 @@ final class EventPageWriter implements EventVisitor, AutoCloseable {
     }
 
     /** Returns the length of the response if it is not allowed, and else 0. */
-    int refusedBytes() {
-        return refusedBytes;
+    int rejectedBytes() {
+        return rejectedBytes;
     }
 
     @Override

@@ -14,37 +14,39 @@ final class ExpiredRangeCodec {
     private ExpiredRangeCodec() {}
 
     static void write(ExpiredRange expired, MessageWriter out) {
-        out.int64(expired.endSequence()).int64(expired.lostSequence());
-        out.list(
+        out.writeLong(expired.endSequence()).writeLong(expired.lostSequence());
+        out.writeList(
                 expired.lastVersions(),
                 last ->
-                        out.number(last.sequence())
-                                .int64(last.stream().high())
-                                .int64(last.stream().low())
-                                .number(last.version()));
+                        out.writeVarLong(last.sequence())
+                                .writeLong(last.stream().high())
+                                .writeLong(last.stream().low())
+                                .writeVarLong(last.version()));
     }
 
     static ExpiredRange read(MessageReader in) {
-        long end = in.int64();
-        long lost = in.int64();
+        long end = in.readLong();
+        long lost = in.readLong();
         List<ExpiredRange.LastVersion> versions =
-                in.list(() ->
+                in.readList(() ->
                         new ExpiredRange.LastVersion(
-                                in.number(), new StreamKey(in.int64(), in.int64()), in.number()));
+                                in.readVarLong(),
+                                new StreamKey(in.readLong(), in.readLong()),
+                                in.readVarLong()));
         return new ExpiredRange(end, lost, versions);
     }
 
     /** Extends the answer for a single sequence. */
     static void writeLoss(@Nullable LostEventRange loss, MessageWriter out) {
         if (loss != null) {
-            out.number(loss.firstSequence()).number(loss.endSequence());
-            out.list(
+            out.writeVarLong(loss.firstSequence()).writeVarLong(loss.endSequence());
+            out.writeList(
                     loss.versions(),
                     lost ->
-                            out.int64(lost.keyHigh())
-                                    .int64(lost.keyLow())
-                                    .number(lost.firstVersion())
-                                    .number(lost.count()));
+                            out.writeLong(lost.keyHigh())
+                                    .writeLong(lost.keyLow())
+                                    .writeVarLong(lost.firstVersion())
+                                    .writeVarLong(lost.count()));
         }
     }
 
@@ -54,12 +56,12 @@ final class ExpiredRangeCodec {
         if (!in.hasMore()) {
             return null;
         }
-        long first = in.number();
-        long end = in.number();
+        long first = in.readVarLong();
+        long end = in.readVarLong();
         List<LostEntries.Versions> versions =
-                in.list(() ->
+                in.readList(() ->
                         new LostEntries.Versions(
-                                in.int64(), in.int64(), in.number(), in.smallNumber()));
+                                in.readLong(), in.readLong(), in.readVarLong(), in.readVarInt()));
         return new LostEventRange(first, end, versions);
     }
 }

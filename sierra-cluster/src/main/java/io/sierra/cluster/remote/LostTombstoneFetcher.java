@@ -58,14 +58,14 @@ final class LostTombstoneFetcher {
                     new ReadRequest.StreamEvents(
                             new ReadRequest.PartitionBound(id, end),
                             Tombstone.STREAM,
-                            Tombstone.keyOf(id),
+                            Tombstone.partitionKeyOf(id),
                             new ScanRange(next, Long.MAX_VALUE, /* isBackwards= */ false),
                             Long.MAX_VALUE);
             try (ReadResponse.Found answer = others.readFrom(source.node, request)) {
                 EventPage tombstone = new EventPage(answer.events());
                 while (tombstone.next()) {
                     if (local.lostRange(id, tombstone.partitionSequence()) != null) {
-                        bucket.applyAhead(
+                        bucket.applyTombstoneEarly(
                                 id,
                                 tombstone.streamVersion(),
                                 tombstone.timestampNanos(),

@@ -49,7 +49,7 @@ public final class MovedPartitionEraser {
     public MovedPartitionEraser(StoreEngine store, RemoteReadManager remote) {
         this.store = store;
         this.others = remote.client();
-        this.known = remote.known();
+        this.known = remote.metadataCache();
         this.reader = remote.reader().withoutRetries();
     }
 
@@ -67,7 +67,7 @@ public final class MovedPartitionEraser {
     }
 
     /** Returns true if the store has any events of a partition, committed or not. */
-    public boolean has(int partitionId) {
+    public boolean hasEvents(int partitionId) {
         return bucketOf(partitionId).state() instanceof Bucket.Open(BucketStore open)
                 && open.hasEvents(partitionId);
     }
@@ -77,14 +77,14 @@ public final class MovedPartitionEraser {
     }
 
     /** Fetches and applies new tombstones for all affected partitions. Blocks on other nodes. */
-    public void followErasures() {
+    public void fetchAndApplyTombstones() {
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
             try {
-                if (has(id) && known.isKnown(id) && !known.isHere(id)) {
-                    followErasures(id, reader.watermark(id));
-                } else if (has(id)
-                        && !reader.isNear(id)
-                        && !known.offline().contains(id)
+                if (hasEvents(id) && known.isEndKnown(id) && !known.isLocalVoter(id)) {
+                    fetchAndApplyTombstones(id, reader.watermark(id));
+                } else if (hasEvents(id)
+                        && !reader.isLocal(id)
+                        && !known.offlineReplicaRoutes().isOffline(id)
                         && bucketOf(id).store().readOnlyReason() != null) {
                     applyAhead(id);
                 }
@@ -97,11 +97,11 @@ public final class MovedPartitionEraser {
 
     /** Applies the tombstones in a replica's accepted losses; throws if some may remain. */
     public void applyLostTombstones(int partitionId) throws IOException {
-        if (has(partitionId)
-                && known.isHere(partitionId)
+        if (hasEvents(partitionId)
+                && known.isLocalVoter(partitionId)
                 && FormatFeatures.hasTombstones(store.features())) {
             BucketStore bucket = bucketOf(partitionId).store();
-            if (bucket.replicatedLogs().mayHaveLoss(partitionId)) {
+            if (bucket.replicatedLogs().mayHaveDataLoss(partitionId)) {
                 progressOf(bucket).lost.fetch(partitionId, known.holdersOf(partitionId));
             }
         }
@@ -110,7 +110,7 @@ public final class MovedPartitionEraser {
     /** Applies the committed tombstones beyond the local log, which may free disk space. */
     private void applyAhead(int partitionId) throws IOException {
         BucketStore bucket = bucketOf(partitionId).store();
-        PartitionKey key = Tombstone.keyOf(partitionId);
+        PartitionKey key = Tombstone.partitionKeyOf(partitionId);
         long inLog =
                 store.reader()
                                 .streamVersion(
@@ -127,7 +127,7 @@ public final class MovedPartitionEraser {
                         Long.MAX_VALUE,
                         reader.watermark(partitionId),
                         tombstone -> {
-                            bucket.applyAhead(
+                            bucket.applyTombstoneEarly(
                                     partitionId,
                                     tombstone.streamVersion(),
                                     tombstone.timestampNanos(),
@@ -135,29 +135,29 @@ public final class MovedPartitionEraser {
                             progressOf(bucket)
                                     .appliedAhead
                                     .put(partitionId, tombstone.streamVersion() + 1);
-                            return !bucket.hasTooManyOrders();
+                            return !bucket.hasTooManyTombstones();
                         });
     }
 
     /**
-     * Fetches and applies new tombstones for one partition that the store {@link #has}. Fetches
-     * only as many as fit into the heap, because a joining member lacks every tombstone ever
-     * written.
+     * Fetches and applies new tombstones for one partition that the store {@link #hasEvents}.
+     * Fetches only as many as fit into the heap, because a joining member lacks every tombstone
+     * ever written.
      *
      * @param end exclusive end of the committed sequences to search for tombstones
      * @throws IOException if tombstones before {@code end} may remain unapplied
      */
-    public void followErasures(int partitionId, long end) throws IOException {
+    public void fetchAndApplyTombstones(int partitionId, long end) throws IOException {
         BucketStore bucket = bucketOf(partitionId).store();
         long first =
                 Math.max(
                         progressOf(bucket).followed.getOrDefault(partitionId, 0L),
-                        bucket.nextErasure(partitionId));
+                        bucket.firstUncompactedTombstone(partitionId));
         List<String> obstacles = new ArrayList<>();
         var _ =
                 reader.scanStream(
                         Tombstone.STREAM,
-                        Tombstone.keyOf(partitionId),
+                        Tombstone.partitionKeyOf(partitionId),
                         new ScanRange(first, Long.MAX_VALUE, /* isBackwards= */ false),
                         Long.MAX_VALUE,
                         end,
@@ -176,7 +176,7 @@ public final class MovedPartitionEraser {
         if (!FormatFeatures.hasTombstones(store.features())) {
             return Optional.of("this node has not received the store feature that enables them");
         }
-        return bucket.hasExcessTombstones()
+        return bucket.hasSpilledTombstones()
                 ? Optional.of("compaction must first make room in this node's heap")
                 : Optional.empty();
     }
@@ -184,7 +184,7 @@ public final class MovedPartitionEraser {
     private void follow(EventView tombstone, BucketStore bucket) {
         int partitionId = tombstone.partitionId();
 
-        bucket.follow(
+        bucket.applyTombstoneToRemovedReplica(
                 partitionId,
                 tombstone.streamVersion(),
                 tombstone.timestampNanos(),

@@ -21,13 +21,13 @@ public interface NodeReader extends EventReader {
     }
 
     /** Returns true if this node has all committed events of a partition, so reads are local. */
-    boolean isNear(int partitionId);
+    boolean isLocal(int partitionId);
 
     /**
      * Returns a local-only view of this reader. A read that would need another node throws {@link
      * WouldBlockException}: before it calls its visitor, unless the read meets corruption.
      */
-    NodeReader nearby();
+    NodeReader localOnly();
 
     /**
      * Returns a view for callers that retry on their own. A read asks each other node at most once,
@@ -36,7 +36,7 @@ public interface NodeReader extends EventReader {
     NodeReader withoutRetries();
 
     /** Returns a view for one thread and one reply, in which {@link #prefetch} takes effect. */
-    NodeReader batching();
+    NodeReader withBatching();
 
     /**
      * Announces scans of different partitions, so that each other node is asked only once. Replaces
@@ -52,7 +52,7 @@ public interface NodeReader extends EventReader {
      * Moves the events that were prefetched from other nodes to a new view, whose {@link #prefetch}
      * keeps those of the partitions with the same watermark. Returns null if there are none.
      */
-    @Nullable NodeReader handOverPrefetched();
+    @Nullable NodeReader transferPrefetchedEvents();
 
     /** Returns true if a batch supplies this sequence, so that reading ahead would gain nothing. */
     boolean isPrefetched(int partitionId, long sequence);

@@ -54,7 +54,7 @@ public final class OfflineReplicaReadRoutes {
     }
 
     /** Returns true if the local replica is corrupt, or its bucket cannot be opened. */
-    public boolean contains(int partitionId) {
+    public boolean isOffline(int partitionId) {
         return storeFailures.apply(partitionId) instanceof Failure.PartitionFailed;
     }
 
@@ -68,11 +68,11 @@ public final class OfflineReplicaReadRoutes {
         if (state != null) {
             // The store clears the failure before the healed replica publishes its state. Reads
             // therefore stay forwarded until a review finds that state.
-            return state.route == Route.FORWARDED || contains(partitionId)
+            return state.route == Route.FORWARDED || isOffline(partitionId)
                     ? state.route
                     : Route.ONLINE;
         }
-        if (!contains(partitionId)) {
+        if (!isOffline(partitionId)) {
             return Route.ONLINE;
         }
         return starting.contains(partitionId) ? Route.PENDING : Route.FORWARDED;
@@ -81,9 +81,9 @@ public final class OfflineReplicaReadRoutes {
     /**
      * Expires old responses, and returns true if the partition needs polling. Call periodically.
      *
-     * @param isKnown see {@link PartitionMetadataCache#isKnown}
+     * @param isKnown see {@link PartitionMetadataCache#isEndKnown}
      */
-    public boolean review(int partitionId, boolean isKnown, long nowNanos) {
+    public boolean checkNeedsPolling(int partitionId, boolean isKnown, long nowNanos) {
         if (isKnown && storeFailures.apply(partitionId) == null) {
             starting.remove(partitionId);
             states.remove(partitionId);
@@ -111,7 +111,7 @@ public final class OfflineReplicaReadRoutes {
     }
 
     /** Records the nodes with intact replicas. Call after recording the end that they reported. */
-    public void onSources(int partitionId, List<Integer> nodes, long nowNanos) {
+    public void onIntactReplicas(int partitionId, List<Integer> nodes, long nowNanos) {
         if (!nodes.isEmpty()) {
             states.replace(
                     partitionId,

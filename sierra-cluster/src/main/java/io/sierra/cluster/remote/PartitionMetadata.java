@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param leader node index of the sender
  * @param configurationIndex index of the committed CONFIG entry that lists the voters
- * @param confirmedIndex the commit index
+ * @param committedIndex the commit index
  * @param end exclusive end of the committed sequences
  * @param voters node indexes of the voters, the preferred leader first
  */
@@ -19,7 +19,7 @@ record PartitionMetadata(
         int leader,
         long term,
         long configurationIndex,
-        long confirmedIndex,
+        long committedIndex,
         long end,
         List<Integer> voters) {
     /**
@@ -28,32 +28,32 @@ record PartitionMetadata(
      */
     PartitionMetadata withInvertedId() {
         return new PartitionMetadata(
-                ~partitionId, leader, term, configurationIndex, confirmedIndex, end, voters);
+                ~partitionId, leader, term, configurationIndex, committedIndex, end, voters);
     }
 
     PartitionMetadata withLeader(int node, long leaderTerm) {
         return new PartitionMetadata(
-                partitionId, node, leaderTerm, configurationIndex, confirmedIndex, end, voters);
+                partitionId, node, leaderTerm, configurationIndex, committedIndex, end, voters);
     }
 
     void write(MessageWriter out) {
-        out.number(Integer.toUnsignedLong(partitionId))
-                .number(leader)
-                .number(term)
-                .number(configurationIndex)
-                .number(confirmedIndex)
-                .number(end)
-                .list(voters, voter -> out.number(voter));
+        out.writeVarLong(Integer.toUnsignedLong(partitionId))
+                .writeVarLong(leader)
+                .writeVarLong(term)
+                .writeVarLong(configurationIndex)
+                .writeVarLong(committedIndex)
+                .writeVarLong(end)
+                .writeList(voters, voter -> out.writeVarLong(voter));
     }
 
     static PartitionMetadata read(MessageReader in) {
         return new PartitionMetadata(
-                in.smallNumber(),
-                in.smallNumber(),
-                in.number(),
-                in.number(),
-                in.number(),
-                in.number(),
-                List.copyOf(in.list(in::smallNumber)));
+                in.readVarInt(),
+                in.readVarInt(),
+                in.readVarLong(),
+                in.readVarLong(),
+                in.readVarLong(),
+                in.readVarLong(),
+                List.copyOf(in.readList(in::readVarInt)));
     }
 }

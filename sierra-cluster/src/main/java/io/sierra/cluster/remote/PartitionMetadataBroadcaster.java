@@ -1,8 +1,8 @@
 package io.sierra.cluster.remote;
 
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
@@ -62,8 +62,7 @@ final class PartitionMetadataBroadcaster {
     /** Number of the last announcement. */
     private long lastNumber;
 
-    private record Announcement(
-            long number, ReplicaStateSnapshot view, PartitionMetadata metadata) {}
+    private record Announcement(long number, ReplicaStateView view, PartitionMetadata metadata) {}
 
     private static final class Recipient {
         /** The node has been sent all announcements up to this number. */
@@ -155,7 +154,7 @@ final class PartitionMetadataBroadcaster {
         });
         partitions =
                 IntStream.range(0, announcements.length()).filter(this::isToBeAnnounced).toArray();
-        leadsAny = IntStream.of(partitions).anyMatch(id -> leads(id, table.viewOf(id)));
+        leadsAny = IntStream.of(partitions).anyMatch(id -> leads(id, table.replicaStateOf(id)));
         watchedPartitions = IntStream.of(partitions).filter(this::hasWatcher).toArray();
         return true;
     }
@@ -164,7 +163,7 @@ final class PartitionMetadataBroadcaster {
     private boolean update(int[] partitionIds) {
         boolean isReconfigured = false;
         for (int id : partitionIds) {
-            ReplicaStateSnapshot view = table.viewOf(id);
+            ReplicaStateView view = table.replicaStateOf(id);
             boolean leads = leads(id, view);
             long end = store.watermark(id);
             Announcement last = announcements.get(id);
@@ -189,18 +188,18 @@ final class PartitionMetadataBroadcaster {
     }
 
     private boolean isToBeAnnounced(int id) {
-        ReplicaStateSnapshot view = table.viewOf(id);
+        ReplicaStateView view = table.replicaStateOf(id);
         return (leads(id, view) || isHeldWithoutLeader(id, view)) && hasListener(view);
     }
 
-    private boolean isHeldWithoutLeader(int id, ReplicaStateSnapshot view) {
+    private boolean isHeldWithoutLeader(int id, ReplicaStateView view) {
         return view.leader() == null
-                && view.confirmedIndex() >= view.configurationIndex()
-                && known.isHere(id)
-                && !known.offline().contains(id);
+                && view.committedIndex() >= view.configurationIndex()
+                && known.isLocalVoter(id)
+                && !known.offlineReplicaRoutes().isOffline(id);
     }
 
-    private boolean hasListener(ReplicaStateSnapshot view) {
+    private boolean hasListener(ReplicaStateView view) {
         for (int node : others.keySet()) {
             if (!isVoter(node, view)) {
                 return true;
@@ -211,14 +210,15 @@ final class PartitionMetadataBroadcaster {
 
     private boolean hasWatcher(int id) {
         for (Map.Entry<Integer, Recipient> other : others.entrySet()) {
-            if (other.getValue().watched.get(id) && !isVoter(other.getKey(), table.viewOf(id))) {
+            if (other.getValue().watched.get(id)
+                    && !isVoter(other.getKey(), table.replicaStateOf(id))) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean isVoter(int node, ReplicaStateSnapshot view) {
+    private static boolean isVoter(int node, ReplicaStateView view) {
         for (Member voter : view.voters()) {
             if (voter.node() == node) {
                 return true;
@@ -228,21 +228,21 @@ final class PartitionMetadataBroadcaster {
     }
 
     /** Returns true if this node leads and its configuration is committed, and therefore final. */
-    private boolean leads(int id, ReplicaStateSnapshot view) {
+    private boolean leads(int id, ReplicaStateView view) {
         Member leader = view.leader();
         return leader != null
                 && leader.node() == ownNode
                 && table.leaderOf(id) == ownNode
-                && view.confirmedIndex() >= view.configurationIndex();
+                && view.committedIndex() >= view.configurationIndex();
     }
 
-    private PartitionMetadata metadataOf(int id, ReplicaStateSnapshot view, long end) {
+    private PartitionMetadata metadataOf(int id, ReplicaStateView view, long end) {
         return new PartitionMetadata(
                 id,
                 ownNode,
                 view.term(),
                 view.configurationIndex(),
-                view.confirmedIndex(),
+                view.committedIndex(),
                 end,
                 view.voters().stream().map(Member::node).toList());
     }
@@ -271,7 +271,8 @@ final class PartitionMetadataBroadcaster {
                     && isSelected.test(id)
                     && !next.metadata.voters().contains(node)) {
                 if (message == null) {
-                    message = new MessageWriter(EXPECTED_BYTES).code(MessageKinds.METADATA);
+                    message =
+                            new MessageWriter(EXPECTED_BYTES).writeTypeCode(MessageKinds.METADATA);
                 }
                 next.metadata.write(message);
             }

@@ -6,8 +6,8 @@ import io.sierra.cluster.partition.ElectionTerms;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.TermIndex;
 import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
@@ -51,7 +51,7 @@ public final class PartitionMetadataCache {
     private final OfflineReplicaReadRoutes offline;
     private final AtomicLong version = new AtomicLong();
 
-    /** The {@link #version} at the start of the last {@link #review}. */
+    /** The {@link #version} at the start of the last {@link #expireStaleMetadata}. */
     private long reviewedVersion = -1;
 
     @Published private volatile IntPredicate isAssigned = _ -> true;
@@ -80,7 +80,7 @@ public final class PartitionMetadataCache {
             }
             boolean isNewer =
                     reported.term() > metadata.term()
-                            || reported.confirmedIndex() >= metadata.confirmedIndex();
+                            || reported.committedIndex() >= metadata.committedIndex();
             return new ReceivedMetadata(isNewer ? reported : metadata, nowNanos, Source.LEADER);
         }
 
@@ -105,7 +105,7 @@ public final class PartitionMetadataCache {
     }
 
     /** Replaces the monotonic clock. Call before messages arrive. */
-    public void useClock(LongSupplier clock) {
+    public void setClock(LongSupplier clock) {
         nanoClock = clock;
     }
 
@@ -115,19 +115,20 @@ public final class PartitionMetadataCache {
     }
 
     /** Returns true if this node is a voter of the partition, and so has a current replica. */
-    public boolean isHere(int partitionId) {
-        ReplicaStateSnapshot view = table.viewOf(partitionId);
+    public boolean isLocalVoter(int partitionId) {
+        ReplicaStateView view = table.replicaStateOf(partitionId);
         return mayBeHere(partitionId, view) && !isDoubtful(partitionId, view);
     }
 
-    /** Returns true if every partition {@linkplain #isHere is here}. */
-    public boolean areAllHere() {
+    /** Returns true if every partition {@linkplain #isLocalVoter is here}. */
+    public boolean isLocalVoterForAll() {
         long current = version();
         Coverage last = coverage;
         if (last.version != current) {
             last =
                     new Coverage(
-                            current, IntStream.range(0, partitionCount()).allMatch(this::isHere));
+                            current,
+                            IntStream.range(0, partitionCount()).allMatch(this::isLocalVoter));
             coverage = last;
         }
         return last.isComplete;
@@ -136,8 +137,8 @@ public final class PartitionMetadataCache {
     /**
      * Returns true if the local replica may have been removed, and no other node has said so yet.
      */
-    public boolean isUnconfirmed(int partitionId) {
-        ReplicaStateSnapshot view = table.viewOf(partitionId);
+    public boolean isLocalReplicaUnconfirmed(int partitionId) {
+        ReplicaStateView view = table.replicaStateOf(partitionId);
         return mayBeHere(partitionId, view) && isDoubtful(partitionId, view);
     }
 
@@ -145,13 +146,13 @@ public final class PartitionMetadataCache {
      * Returns true if a replica was due to leave, and has had no leader since startup. Such a
      * replica may have been removed without a record: by an older release, or just before a crash.
      */
-    private boolean isDoubtful(int partitionId, ReplicaStateSnapshot view) {
+    private boolean isDoubtful(int partitionId, ReplicaStateView view) {
         return view.leaderChanges() == 0
                 && !(view.voters().contains(self) && isAssigned.test(partitionId));
     }
 
     /** Returns false if the local replica is absent, diverged, or known to have been removed. */
-    private boolean mayBeHere(int partitionId, ReplicaStateSnapshot view) {
+    private boolean mayBeHere(int partitionId, ReplicaStateView view) {
         PartitionMetadata reported = metadataOf(partitionId);
         long reportedIndex =
                 reported == null ? removalIndex(partitionId, view) : reported.configurationIndex();
@@ -165,7 +166,7 @@ public final class PartitionMetadataCache {
         // An uncommitted configuration does not remove any node yet. A log that lacks committed
         // entries may instead be that of a clone, which was never a voter.
         return view.lag() == 0
-                && view.confirmedIndex() < view.configurationIndex()
+                && view.committedIndex() < view.configurationIndex()
                 && reportedIndex < view.configurationIndex();
     }
 
@@ -173,17 +174,17 @@ public final class PartitionMetadataCache {
      * Returns true if the local configuration is uncommitted, and the log has continued without
      * this node. The index of such a configuration may exceed the index of the committed one.
      */
-    private static boolean supersedes(PartitionMetadata reported, ReplicaStateSnapshot view) {
-        return view.confirmedIndex() < view.configurationIndex()
+    private static boolean supersedes(PartitionMetadata reported, ReplicaStateView view) {
+        return view.committedIndex() < view.configurationIndex()
                 && (reported.term() > view.term()
-                        || reported.confirmedIndex() >= view.configurationIndex());
+                        || reported.committedIndex() >= view.configurationIndex());
     }
 
     /**
      * Returns the index of the stored configuration that excludes this node; 0 if there is none.
      */
-    private long removalIndex(int partitionId, ReplicaStateSnapshot view) {
-        Removal removal = removed.of(partitionId);
+    private long removalIndex(int partitionId, ReplicaStateView view) {
+        Removal removal = removed.removalOf(partitionId);
         if (removal == null) {
             return 0;
         }
@@ -193,8 +194,11 @@ public final class PartitionMetadataCache {
         return isSuperseded ? 0 : removal.configurationIndex();
     }
 
-    /** Returns the removals, which the caller loads at startup and saves after {@link #review}. */
-    public RemovedReplicas removed() {
+    /**
+     * Returns the removals, which the caller loads at startup and saves after {@link
+     * #expireStaleMetadata}.
+     */
+    public RemovedReplicas removedReplicas() {
         return removed;
     }
 
@@ -202,20 +206,20 @@ public final class PartitionMetadataCache {
         return ends.length();
     }
 
-    public OfflineReplicaReadRoutes offline() {
+    public OfflineReplicaReadRoutes offlineReplicaRoutes() {
         return offline;
     }
 
     /** Returns whether the local replica is offline, and if so, whether others serve its reads. */
-    public Route routeOf(int partitionId) {
+    public Route readRouteOf(int partitionId) {
         Route route = offline.routeOf(partitionId);
         if (route == Route.ONLINE) {
             return route;
         }
-        if (isReported(partitionId)) {
+        if (hasRecentRemoteMetadata(partitionId)) {
             return Route.FORWARDED;
         }
-        boolean isOnlyReplica = isHere(partitionId) && holdersOf(partitionId).isEmpty();
+        boolean isOnlyReplica = isLocalVoter(partitionId) && holdersOf(partitionId).isEmpty();
         return isOnlyReplica ? Route.FAILED : route;
     }
 
@@ -228,7 +232,7 @@ public final class PartitionMetadataCache {
     }
 
     /** Sets the test of whether the agreed placement assigns a partition to this node. */
-    public void assignBy(IntPredicate placement) {
+    public void setAssignmentPredicate(IntPredicate placement) {
         isAssigned = placement;
         version.incrementAndGet();
     }
@@ -239,7 +243,7 @@ public final class PartitionMetadataCache {
     }
 
     /** Expires old metadata and updates {@link #removed}. Call periodically, from one thread. */
-    public void review(long nowNanos) {
+    public void expireStaleMetadata(long nowNanos) {
         long current = version();
         boolean hasChanged = current != reviewedVersion;
         reviewedVersion = current;
@@ -252,16 +256,16 @@ public final class PartitionMetadataCache {
                         id, last, new ReceivedMetadata(last.metadata, last.nanos, Source.EXPIRED));
                 version.incrementAndGet();
             }
-            if (!hasChanged && removed.of(id) == null) {
+            if (!hasChanged && removed.removalOf(id) == null) {
                 continue;
             }
-            ReplicaStateSnapshot view = table.viewOf(id);
-            if (isHere(id)) {
-                removed.set(id, null);
+            ReplicaStateView view = table.replicaStateOf(id);
+            if (isLocalVoter(id)) {
+                removed.setRemoval(id, null);
             } else if (last != null
                     && view.voters().contains(self)
                     && last.metadata.configurationIndex() > view.configurationIndex()) {
-                removed.set(
+                removed.setRemoval(
                         id,
                         new Removal(
                                 last.metadata.configurationIndex(),
@@ -277,8 +281,9 @@ public final class PartitionMetadataCache {
     boolean isOutdated(int partitionId) {
         ReceivedMetadata last = received.get(partitionId);
         return last != null
-                && (last.source == Source.EXPIRED || removed.floors().containsKey(partitionId))
-                && !isHere(partitionId);
+                && (last.source == Source.EXPIRED
+                        || removed.deletedLogFloors().containsKey(partitionId))
+                && !isLocalVoter(partitionId);
     }
 
     /**
@@ -290,33 +295,33 @@ public final class PartitionMetadataCache {
         boolean hasMoved =
                 last != null
                         && hasLeader(last)
-                        && !mayBeHere(partitionId, table.viewOf(partitionId))
-                        && !isInConflict(partitionId)
+                        && !mayBeHere(partitionId, table.replicaStateOf(partitionId))
+                        && !hasDiverged(partitionId)
                         && Set.copyOf(last.metadata.voters()).equals(Set.copyOf(nodes))
                         && nodes.stream().noneMatch(this::isGone);
         return last != null && hasMoved
-                ? new TermIndex(last.metadata.term(), last.metadata.confirmedIndex())
+                ? new TermIndex(last.metadata.term(), last.metadata.committedIndex())
                 : null;
     }
 
     /**
      * Returns true if a current replica, local or remote, has told this node the partition's end.
      */
-    public boolean isKnown(int partitionId) {
-        return (metadataOf(partitionId) != null && !isUnconfirmed(partitionId))
-                || isHere(partitionId)
-                || isInConflict(partitionId);
+    public boolean isEndKnown(int partitionId) {
+        return (metadataOf(partitionId) != null && !isLocalReplicaUnconfirmed(partitionId))
+                || isLocalVoter(partitionId)
+                || hasDiverged(partitionId);
     }
 
     /** Returns true if a replica on another node has sent metadata recently. */
-    public boolean isReported(int partitionId) {
+    public boolean hasRecentRemoteMetadata(int partitionId) {
         ReceivedMetadata last = received.get(partitionId);
         return last != null && last.source != Source.EXPIRED;
     }
 
     /** Returns true if the local log has committed events that the other replicas lack. */
-    public boolean isInConflict(int partitionId) {
-        return table.viewOf(partitionId).conflict() != null;
+    public boolean hasDiverged(int partitionId) {
+        return table.replicaStateOf(partitionId).conflict() != null;
     }
 
     /** Index of the node that leads a partition, or {@link ReplicaStateTable#NOBODY}. */
@@ -329,7 +334,7 @@ public final class PartitionMetadataCache {
         int leader = table.leaderOf(partitionId);
         if (reported == null
                 || leader == self.node()
-                || (leader != ReplicaStateTable.NOBODY && isHere(partitionId))) {
+                || (leader != ReplicaStateTable.NOBODY && isLocalVoter(partitionId))) {
             return leader;
         }
         if (hasLeader(reported)) {
@@ -337,8 +342,8 @@ public final class PartitionMetadataCache {
         }
         // Leaders send no metadata to a new voter, even if that voter is still copying the log.
         boolean isFollowing =
-                reported.source == Source.EXPIRED && table.viewOf(partitionId).lag() > 0;
-        return isFollowing || isInConflict(partitionId) ? leader : ReplicaStateTable.NOBODY;
+                reported.source == Source.EXPIRED && table.replicaStateOf(partitionId).lag() > 0;
+        return isFollowing || hasDiverged(partitionId) ? leader : ReplicaStateTable.NOBODY;
     }
 
     private boolean hasLeader(ReceivedMetadata last) {
@@ -346,13 +351,13 @@ public final class PartitionMetadataCache {
     }
 
     /** Like {@link #leaderOf}, but returns NOBODY if the leader was not heard from recently. */
-    public int heardLeaderOf(int partitionId) {
+    public int reachableLeaderOf(int partitionId) {
         int polled = polledLeaderOf(partitionId);
         if (polled != ReplicaStateTable.NOBODY) {
             return polled;
         }
-        ReplicaStateSnapshot view = table.viewOf(partitionId);
-        if (isHere(partitionId) || view.conflict() != null) {
+        ReplicaStateView view = table.replicaStateOf(partitionId);
+        if (isLocalVoter(partitionId) || view.conflict() != null) {
             Member leader = view.leader();
             return leader == null ? ReplicaStateTable.NOBODY : leader.node();
         }
@@ -363,17 +368,17 @@ public final class PartitionMetadataCache {
     }
 
     /** Returns the local replica's view of a partition, or the leader's if there is no replica. */
-    public ReplicaStateSnapshot viewOf(int partitionId) {
-        ReplicaStateSnapshot view = table.viewOf(partitionId);
+    public ReplicaStateView replicaStateOf(int partitionId) {
+        ReplicaStateView view = table.replicaStateOf(partitionId);
         PartitionMetadata reported = metadataOf(partitionId);
-        if (reported == null || isHere(partitionId)) {
+        if (reported == null || isLocalVoter(partitionId)) {
             return view;
         }
-        return new ReplicaStateSnapshot(
+        return new ReplicaStateView(
                 /* leader= */ null,
                 reported.term(),
                 reported.configurationIndex(),
-                reported.confirmedIndex(),
+                reported.committedIndex(),
                 view.lastIndex(),
                 reported.voters().stream()
                         .map(node -> new Member(node, /* incarnation= */ 0))
@@ -387,7 +392,7 @@ public final class PartitionMetadataCache {
      * Returns the nodes of a view's voters. A log that this node has copied or inherited may still
      * list an earlier incarnation of this node, which does not make the node a voter (rule M5).
      */
-    public List<Integer> voterNodesOf(ReplicaStateSnapshot view) {
+    public List<Integer> voterNodesOf(ReplicaStateView view) {
         return view.voters().stream()
                 .filter(voter -> voter.node() != self.node() || voter.equals(self))
                 .map(Member::node)
@@ -399,8 +404,8 @@ public final class PartitionMetadataCache {
         BitSet nodes = new BitSet();
         for (int id = 0; id < received.length(); id++) {
             PartitionMetadata reported = metadataOf(id);
-            if (reported == null || isHere(id)) {
-                table.viewOf(id).voters().forEach(voter -> nodes.set(voter.node()));
+            if (reported == null || isLocalVoter(id)) {
+                table.replicaStateOf(id).voters().forEach(voter -> nodes.set(voter.node()));
             } else {
                 reported.voters().forEach(nodes::set);
             }
@@ -409,7 +414,8 @@ public final class PartitionMetadataCache {
     }
 
     boolean isVoter(int node, int partitionId) {
-        return viewOf(partitionId).voters().stream().anyMatch(voter -> voter.node() == node);
+        return replicaStateOf(partitionId).voters().stream()
+                .anyMatch(voter -> voter.node() == node);
     }
 
     /** Returns the indexes of the other nodes that replicate a partition, the leader first. */
@@ -419,7 +425,7 @@ public final class PartitionMetadataCache {
         if (leader != ReplicaStateTable.NOBODY) {
             holders.add(leader);
         }
-        for (Member voter : viewOf(partitionId).voters()) {
+        for (Member voter : replicaStateOf(partitionId).voters()) {
             if (voter.node() != leader) {
                 holders.add(voter.node());
             }
@@ -455,7 +461,7 @@ public final class PartitionMetadataCache {
      */
     public void onOffline(int partitionId, long end) {
         var _ = raiseEnd(partitionId, end);
-        if (table.viewOf(partitionId).leaderChanges() > 0) {
+        if (table.replicaStateOf(partitionId).leaderChanges() > 0) {
             offline.onEndKnown(partitionId);
         }
     }
@@ -484,7 +490,7 @@ public final class PartitionMetadataCache {
     /** Records metadata from a voter that hears no leader, unless this node knows better. */
     void onLeaderless(PartitionMetadata reported) {
         int id = reported.partitionId();
-        ReplicaStateSnapshot view = table.viewOf(id);
+        ReplicaStateView view = table.replicaStateOf(id);
         if (reported.configurationIndex()
                 < Math.max(view.configurationIndex(), removalIndex(id, view))) {
             return;
@@ -521,7 +527,7 @@ public final class PartitionMetadataCache {
 
     /** Returns true if the local replica has been removed but still believes that it is a voter. */
     boolean isLeftOut(int partitionId) {
-        ReplicaStateSnapshot view = table.viewOf(partitionId);
+        ReplicaStateView view = table.replicaStateOf(partitionId);
         return !mayBeHere(partitionId, view) && view.voters().contains(self);
     }
 

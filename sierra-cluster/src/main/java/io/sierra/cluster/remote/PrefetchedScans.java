@@ -45,7 +45,7 @@ final class PrefetchedScans {
         }
 
         boolean serves(ReadRequest.PartitionEvents request) {
-            return query.isAll()
+            return query.matchesAll()
                     || (query.covers(request.query())
                             && !new EventPage(ByteBuffer.wrap(events))
                                     .skipsAcross(request.range().first()));
@@ -126,7 +126,7 @@ final class PrefetchedScans {
         query = newQuery;
         buffers = new HashMap<>();
         eventsByNode.clear();
-        bytesLeft = Share.PREFETCH_PER_FEED_PAGE.bytes();
+        bytesLeft = Share.PREFETCH_PER_FEED_PAGE.limitBytes();
         Set<Integer> nodesToAsk = new HashSet<>();
         for (PartitionScan scan : scans) {
             Buffer kept = earlier.get(scan.partitionId());
@@ -148,7 +148,7 @@ final class PrefetchedScans {
     /** Returns false if keeping the buffers would leave too little heap for further batches. */
     private boolean leavesRoom() {
         return buffers.values().stream().mapToLong(buffer -> buffer.heapBytes).sum()
-                <= Share.PREFETCH_PER_FEED_PAGE.bytes() / 2;
+                <= Share.PREFETCH_PER_FEED_PAGE.limitBytes() / 2;
     }
 
     private void add(Buffer buffer) {
@@ -166,7 +166,7 @@ final class PrefetchedScans {
                             unfinishedAt(node)
                                     .map(buffer ->
                                             new ReadRequest.TimedScan(
-                                                    buffer.scan.from(buffer.next),
+                                                    buffer.scan.startingAt(buffer.next),
                                                     buffer.lastNanos))
                                     .toList(),
                             eventsByNode.getOrDefault(node, 0L),
@@ -194,12 +194,12 @@ final class PrefetchedScans {
 
     private void add(MessageReader in) {
         while (in.hasMore()) {
-            Buffer buffer = Objects.requireNonNull(buffers.get(in.smallNumber()));
-            long next = in.number();
-            buffer.lastNanos = in.number();
-            byte[] events = in.bytes();
+            Buffer buffer = Objects.requireNonNull(buffers.get(in.readVarInt()));
+            long next = in.readVarLong();
+            buffer.lastNanos = in.readVarLong();
+            byte[] events = in.readBytes();
             boolean isComplete =
-                    query.isAll() || !new EventPage(ByteBuffer.wrap(events)).hasSkipped();
+                    query.matchesAll() || !new EventPage(ByteBuffer.wrap(events)).hasSkipped();
             buffer.add(new Chunk(events, next, isComplete ? IndexQuery.ALL : query));
         }
     }
@@ -218,7 +218,7 @@ final class PrefetchedScans {
         }
         if (range.first() == buffer.next && bytesLeft > 0) {
             query =
-                    request.query().isOrdered()
+                    request.query().isOrderPreserved()
                             ? request.query()
                             : query; // a merge may narrow its query
             buffer.lastNanos = 0;

@@ -65,20 +65,20 @@ sealed interface ReadRequest {
         write(out);
         IndexQuery query = query();
         if (returnsEvents()) {
-            out.number(maxEventBytes);
-        } else if (!query.isAll()) {
-            out.number(Integer.MAX_VALUE);
+            out.writeVarLong(maxEventBytes);
+        } else if (!query.matchesAll()) {
+            out.writeVarLong(Integer.MAX_VALUE);
         }
-        if (!query.isAll()) {
+        if (!query.matchesAll()) {
             for (Set<Integer> terms :
                     List.of(query.names(), query.categories(), query.additional())) {
-                out.list(terms, term -> out.number(Integer.toUnsignedLong(term)));
+                out.writeList(terms, term -> out.writeVarLong(Integer.toUnsignedLong(term)));
             }
         }
     }
 
     /** Returns this request with the query that the rest of its message holds, if any. */
-    default ReadRequest readQuery(MessageReader in) {
+    default ReadRequest withQueryFrom(MessageReader in) {
         IndexQuery query =
                 in.hasMore() ? new IndexQuery(terms(in), terms(in), terms(in)) : IndexQuery.ALL;
         return switch (this) {
@@ -86,13 +86,13 @@ sealed interface ReadRequest {
                     new PartitionEvents(scan.part, scan.range, scan.count, query);
             case ScanBatch batch -> new ScanBatch(batch.scans, batch.events, batch.maxBytes, query);
             case ExpiredEvents expired ->
-                    new ExpiredEvents(expired.part, expired.first, expired.end, query.isAll());
+                    new ExpiredEvents(expired.part, expired.first, expired.end, query.matchesAll());
             default -> this;
         };
     }
 
     private static Set<Integer> terms(MessageReader in) {
-        return new HashSet<>(in.list(in::smallNumber));
+        return new HashSet<>(in.readList(in::readVarInt));
     }
 
     /** A partition, and the exclusive end sequence up to which to read it. */
@@ -193,152 +193,165 @@ sealed interface ReadRequest {
     default void write(MessageWriter out) {
         switch (this) {
             case ScanBatch batch -> {
-                out.code(SCAN_BATCH).number(batch.scans.size());
+                out.writeTypeCode(SCAN_BATCH).writeVarLong(batch.scans.size());
                 for (TimedScan next : batch.scans) {
-                    write(out.number(next.scan.partitionId()), next.scan.range());
-                    out.number(next.scan.watermark()).number(next.nanos);
+                    write(out.writeVarLong(next.scan.partitionId()), next.scan.range());
+                    out.writeVarLong(next.scan.watermark()).writeVarLong(next.nanos);
                 }
-                out.number(batch.events).number(batch.maxBytes);
+                out.writeVarLong(batch.events).writeVarLong(batch.maxBytes);
             }
             case StreamEvents request -> {
                 write(
-                        out.code(
+                        out.writeTypeCode(
                                 request.range.selection().hasText()
                                         ? SEARCH_STREAM
                                         : STREAM_EVENTS),
                         request.part);
-                out.streamId(request.streamId).partitionKey(request.key);
+                out.writeStreamId(request.streamId).writePartitionKey(request.key);
                 write(out, request.range);
-                out.number(request.count);
+                out.writeVarLong(request.count);
             }
             case PartitionEvents request -> {
                 write(
-                        out.code(
+                        out.writeTypeCode(
                                 request.range.selection().hasText()
                                         ? SEARCH_PARTITION
                                         : PARTITION_EVENTS),
                         request.part);
                 write(out, request.range);
-                out.number(request.count);
+                out.writeVarLong(request.count);
             }
             case StreamLookup lookup -> {
-                write(out.code(lookup.property.code), lookup.part);
-                out.streamId(lookup.streamId).partitionKey(lookup.key);
+                write(out.writeTypeCode(lookup.property.code), lookup.part);
+                out.writeStreamId(lookup.streamId).writePartitionKey(lookup.key);
             }
             case ExpiredEvents expired -> {
-                write(out.code(EXPIRED_RANGE), expired.part);
-                out.number(expired.first).number(expired.end);
+                write(out.writeTypeCode(EXPIRED_RANGE), expired.part);
+                out.writeVarLong(expired.first).writeVarLong(expired.end);
             }
-            case FindEvent find -> write(out.code(FIND_EVENT).eventId(find.id), find.parts);
+            case FindEvent find ->
+                    write(out.writeTypeCode(FIND_EVENT).writeEventId(find.id), find.parts);
             case FindStream find ->
-                    write(out.code(FIND_STREAM).streamId(find.streamId), find.parts);
+                    write(out.writeTypeCode(FIND_STREAM).writeStreamId(find.streamId), find.parts);
             case ListStreams list -> {
-                out.code(LIST_STREAMS).bytes(list.range.prefix()).bytes(list.range.after());
-                write(out.number(list.count), list.parts);
+                out.writeTypeCode(LIST_STREAMS)
+                        .writeBytes(list.range.prefix())
+                        .writeBytes(list.range.after());
+                write(out.writeVarLong(list.count), list.parts);
             }
             case CountEvents count ->
-                    write(out.code(COUNT_EVENTS).text(count.by.name()), count.parts);
+                    write(
+                            out.writeTypeCode(COUNT_EVENTS).writeString(count.by.name()),
+                            count.parts);
             case CountPrefix count ->
-                    write(out.code(COUNT_PREFIX).bytes(count.prefix), count.parts);
+                    write(out.writeTypeCode(COUNT_PREFIX).writeBytes(count.prefix), count.parts);
         }
     }
 
     private static void write(MessageWriter out, PartitionBound part) {
-        out.number(part.partitionId).number(part.end);
+        out.writeVarLong(part.partitionId).writeVarLong(part.end);
     }
 
     private static void write(MessageWriter out, ScanRange range) {
         EventSelection selection = range.selection();
-        out.number(range.first()).number(range.last()).code(range.isBackwards() ? 1 : 0);
-        out.number(selection.fromMillis()).number(selection.toMillis());
-        out.list(selection.names(), out::bytes);
+        out.writeVarLong(range.first())
+                .writeVarLong(range.last())
+                .writeTypeCode(range.isBackwards() ? 1 : 0);
+        out.writeVarLong(selection.fromMillis()).writeVarLong(selection.toMillis());
+        out.writeList(selection.names(), out::writeBytes);
         if (selection.hasText()) {
-            out.text(selection.text());
+            out.writeString(selection.text());
         }
     }
 
     private static void write(MessageWriter out, List<PartitionBound> parts) {
-        out.list(parts, part -> write(out, part));
+        out.writeList(parts, part -> write(out, part));
     }
 
     /** Decodes a request; throws a {@link RuntimeException} if it is malformed or unknown. */
     static ReadRequest read(MessageReader in) {
-        int code = in.code();
+        int code = in.readTypeCode();
         return switch (code) {
             case STREAM_EVENTS, SEARCH_STREAM ->
                     new StreamEvents(
                             part(in),
-                            in.streamId(),
-                            in.partitionKey(),
+                            in.readStreamId(),
+                            in.readPartitionKey(),
                             range(in, code),
-                            in.number());
+                            in.readVarLong());
             case PARTITION_EVENTS, SEARCH_PARTITION ->
-                    new PartitionEvents(part(in), range(in, code), in.number());
+                    new PartitionEvents(part(in), range(in, code), in.readVarLong());
             case LAST_VERSION -> lookup(StreamProperty.LAST_VERSION, in);
             case GENERATION_START -> lookup(StreamProperty.GENERATION_START, in);
             case TRIM_HISTORY -> lookup(StreamProperty.TRIM_HISTORY, in);
             case EXPIRED_RANGE ->
                     new ExpiredEvents(
-                            part(in), in.number(), in.number(), /* needsVersions= */ true);
+                            part(in),
+                            in.readVarLong(),
+                            in.readVarLong(),
+                            /* needsVersions= */ true);
             case FIND_EVENT -> {
-                EventId id = in.eventId();
+                EventId id = in.readEventId();
                 yield new FindEvent(parts(in), id);
             }
             case FIND_STREAM -> {
-                StreamId streamId = in.streamId();
+                StreamId streamId = in.readStreamId();
                 yield new FindStream(parts(in), streamId);
             }
             case LIST_STREAMS -> {
-                StreamNameRange range = new StreamNameRange(in.bytes(), in.bytes());
-                int count = in.smallNumber();
+                StreamNameRange range = new StreamNameRange(in.readBytes(), in.readBytes());
+                int count = in.readVarInt();
                 yield new ListStreams(parts(in), range, count);
             }
             case COUNT_EVENTS -> {
-                EventGrouping by = EventGrouping.valueOf(in.text());
+                EventGrouping by = EventGrouping.valueOf(in.readString());
                 yield new CountEvents(parts(in), by);
             }
             case COUNT_PREFIX -> {
-                byte[] prefix = in.bytes();
+                byte[] prefix = in.readBytes();
                 yield new CountPrefix(parts(in), prefix);
             }
             case SCAN_BATCH ->
                     new ScanBatch(
-                            in.list(() -> timedScan(in)),
-                            in.number(),
-                            in.smallNumber(),
+                            in.readList(() -> timedScan(in)),
+                            in.readVarLong(),
+                            in.readVarInt(),
                             IndexQuery.ALL);
-            default -> throw MessageReader.unknown("question", code);
+            default -> throw MessageReader.unknownCodeError("question", code);
         };
     }
 
     private static StreamLookup lookup(StreamProperty property, MessageReader in) {
-        return new StreamLookup(property, part(in), in.streamId(), in.partitionKey());
+        return new StreamLookup(property, part(in), in.readStreamId(), in.readPartitionKey());
     }
 
     private static TimedScan timedScan(MessageReader in) {
         PartitionScan scan =
-                new PartitionScan(in.smallNumber(), range(in, SCAN_BATCH), in.number());
-        return new TimedScan(scan, in.number());
+                new PartitionScan(in.readVarInt(), range(in, SCAN_BATCH), in.readVarLong());
+        return new TimedScan(scan, in.readVarLong());
     }
 
     private static PartitionBound part(MessageReader in) {
-        return new PartitionBound(in.smallNumber(), in.number());
+        return new PartitionBound(in.readVarInt(), in.readVarLong());
     }
 
     private static ScanRange range(MessageReader in, int code) {
         return new ScanRange(
-                in.number(), in.number(), /* isBackwards= */ in.code() != 0, selection(in, code));
+                in.readVarLong(),
+                in.readVarLong(),
+                /* isBackwards= */ in.readTypeCode() != 0,
+                selection(in, code));
     }
 
     private static EventSelection selection(MessageReader in, int code) {
-        long fromMillis = in.number();
-        long toMillis = in.number();
-        List<byte[]> names = in.list(in::bytes);
+        long fromMillis = in.readVarLong();
+        long toMillis = in.readVarLong();
+        List<byte[]> names = in.readList(in::readBytes);
         boolean hasText = code == SEARCH_STREAM || code == SEARCH_PARTITION;
-        return new EventSelection(fromMillis, toMillis, names, hasText ? in.text() : "");
+        return new EventSelection(fromMillis, toMillis, names, hasText ? in.readString() : "");
     }
 
     private static List<PartitionBound> parts(MessageReader in) {
-        return in.list(() -> part(in));
+        return in.readList(() -> part(in));
     }
 }

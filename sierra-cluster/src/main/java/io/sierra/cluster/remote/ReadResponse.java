@@ -47,30 +47,32 @@ sealed interface ReadResponse {
 
     /** Begins the message that responds to the request with the given number. */
     static MessageWriter begin(long number) {
-        return new MessageWriter(EXPECTED_BYTES).code(MessageKinds.READ_ANSWER).int64(number);
+        return new MessageWriter(EXPECTED_BYTES)
+                .writeTypeCode(MessageKinds.READ_ANSWER)
+                .writeLong(number);
     }
 
     /** Completes a {@link Found} response whose code and events are already written. */
-    static void endFound(MessageWriter out, long value) {
-        out.int64(value);
+    static void finishFoundResponse(MessageWriter out, long value) {
+        out.writeLong(value);
     }
 
     static MessageWriter unavailable(long number, String reason) {
-        return begin(number).code(UNAVAILABLE).text(reason);
+        return begin(number).writeTypeCode(UNAVAILABLE).writeString(reason);
     }
 
     /** Decodes a response without copying its events; throws if it is malformed. */
     static ReadResponse read(MessageReader in) {
-        int code = in.code();
+        int code = in.readTypeCode();
         return switch (code) {
             case FOUND -> {
-                ByteBuffer rest = in.rest();
+                ByteBuffer rest = in.remainingBytes();
                 int end = rest.remaining() - TRAILER_BYTES;
                 yield new Found(rest.getLong(end), rest.slice(0, end), /* reservation= */ null);
             }
-            case UNAVAILABLE -> new Unavailable(in.text());
-            case TOO_LARGE -> new TooLarge(in.smallNumber());
-            default -> throw MessageReader.unknown("answer", code);
+            case UNAVAILABLE -> new Unavailable(in.readString());
+            case TOO_LARGE -> new TooLarge(in.readVarInt());
+            default -> throw MessageReader.unknownCodeError("answer", code);
         };
     }
 }

@@ -18,7 +18,7 @@ public final class RemoteCommitPositionFinder {
     /**
      * Raises the known end to a node's end; returns false if the node cannot serve the known end.
      */
-    public boolean raiseEndFrom(int node, int partitionId) throws IOException {
+    public boolean tryAdvanceEndFrom(int node, int partitionId) throws IOException {
         long end = remote.reader().watermark(partitionId);
         if (!serves(node, partitionId, end)) {
             return false;
@@ -32,7 +32,7 @@ public final class RemoteCommitPositionFinder {
                 end += step;
             }
         }
-        remote.onEnd(partitionId, end);
+        remote.onCommittedEnd(partitionId, end);
         return serves(node, partitionId, end); // an outage would have ended the search early
     }
 

@@ -62,7 +62,7 @@ final class RemoteReadClient implements AutoCloseable {
     }
 
     interface RequestFactory {
-        ReadRequest about(List<ReadRequest.PartitionBound> parts);
+        ReadRequest create(List<ReadRequest.PartitionBound> parts);
     }
 
     /**
@@ -103,7 +103,7 @@ final class RemoteReadClient implements AutoCloseable {
             List<ReadRequest.PartitionBound> unanswered = new ArrayList<>();
             int round = attempt;
             Map<Integer, ReadRequest> requests = new HashMap<>();
-            byNode(left, attempt).forEach((node, held) -> requests.put(node, search.about(held)));
+            byNode(left, attempt).forEach((node, held) -> requests.put(node, search.create(held)));
             long waitNanos = waitNanos(left.getFirst().partitionId(), start + timeout.toNanos());
             for (Map.Entry<Integer, ReadResponse> asked :
                     askConcurrently(requests, waitNanos).entrySet()) {
@@ -339,7 +339,7 @@ final class RemoteReadClient implements AutoCloseable {
                 node,
                 number -> {
                     MessageWriter out = new MessageWriter(EXPECTED_BYTES);
-                    request.accept(out.code(MessageKinds.READ).int64(number));
+                    request.accept(out.writeTypeCode(MessageKinds.READ).writeLong(number));
                     return out.toBytes();
                 });
     }
@@ -385,12 +385,12 @@ final class RemoteReadClient implements AutoCloseable {
 
     /** Handles a response whose type byte has already been read. */
     void onResponse(int node, MessageReader in) {
-        calls.onReply(node, in.int64(), ReadResponse.read(in));
+        calls.onReply(node, in.readLong(), ReadResponse.read(in));
     }
 
     /** Fails all requests in flight to a node. */
     void onGone(int node) {
-        calls.onGone(node);
+        calls.onNodeDown(node);
     }
 
     /** Fails all requests in flight. */

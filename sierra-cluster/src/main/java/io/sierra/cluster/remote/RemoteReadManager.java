@@ -37,13 +37,13 @@ public final class RemoteReadManager implements AutoCloseable {
     /** Listener for partition metadata from other nodes. Its methods must not block. */
     public interface Listener {
         /** Called when the committed end of a partition advances. */
-        default void onEnd(int partitionId) {}
+        default void onEndAdvanced(int partitionId) {}
 
         /** Called when a partition's leader changes or first becomes known. */
         default void onLeaderChanged(int partitionId) {}
 
         /** Called when a CONFIG entry that the local log lacks has removed this node. */
-        default void onLeftOut(int partitionId, long configurationIndex) {}
+        default void onRemovedFromVoters(int partitionId, long configurationIndex) {}
     }
 
     /**
@@ -89,7 +89,7 @@ public final class RemoteReadManager implements AutoCloseable {
         this.metadata =
                 new PartitionMetadataBroadcaster(
                         self.node(), partitionCount, table, known, store, sender);
-        this.watched = new WatchedPartitions(partitionCount, known::isHere);
+        this.watched = new WatchedPartitions(partitionCount, known::isLocalVoter);
         this.others = new RemoteReadClient(known, sender, budget);
         this.service = new RemoteReadService(store, this::canServe, partitionCount, sender);
         this.reader =
@@ -100,14 +100,14 @@ public final class RemoteReadManager implements AutoCloseable {
                         known,
                         others,
                         timeout,
-                        id -> listener.onEnd(id));
+                        id -> listener.onEndAdvanced(id));
     }
 
     public void beginIncarnation(Member member) {
         known.beginIncarnation(member);
     }
 
-    public void listen(Listener newListener) {
+    public void setListener(Listener newListener) {
         listener = newListener;
     }
 
@@ -117,14 +117,14 @@ public final class RemoteReadManager implements AutoCloseable {
 
     /** Returns true if other nodes may rely on what the local store has of a partition. */
     boolean canServe(int partitionId) {
-        return !known.isInConflict(partitionId) && failures.apply(partitionId) == null;
+        return !known.hasDiverged(partitionId) && failures.apply(partitionId) == null;
     }
 
     RemoteReadClient client() {
         return others;
     }
 
-    public PartitionMetadataCache known() {
+    public PartitionMetadataCache metadataCache() {
         return known;
     }
 
@@ -132,7 +132,7 @@ public final class RemoteReadManager implements AutoCloseable {
     public void onMessage(int node, byte[] message) {
         MessageReader in = new MessageReader(message);
         try {
-            switch (in.code()) {
+            switch (in.readTypeCode()) {
                 case MessageKinds.METADATA -> {
                     while (in.hasMore()) {
                         onMetadata(PartitionMetadata.read(in));
@@ -161,21 +161,21 @@ public final class RemoteReadManager implements AutoCloseable {
             listener.onLeaderChanged(partitionId);
         }
         if (hasAdvanced) {
-            listener.onEnd(partitionId);
+            listener.onEndAdvanced(partitionId);
         } else if (known.isLeftOut(partitionId)) { // need not be reported with every message
-            listener.onLeftOut(partitionId, reported.configurationIndex());
+            listener.onRemovedFromVoters(partitionId, reported.configurationIndex());
         }
     }
 
     /** Records a partition's committed, exclusive end, as reported by its leader. */
-    public void onEnd(int partitionId, long end) {
+    public void onCommittedEnd(int partitionId, long end) {
         if (known.raiseEnd(partitionId, end)) {
-            listener.onEnd(partitionId);
+            listener.onEndAdvanced(partitionId);
         }
     }
 
     /** Records that a node has connected or appears to be down. */
-    public void onNode(int node, boolean isUp) {
+    public void onNodeStatusChanged(int node, boolean isUp) {
         known.onNode(node, isUp);
         metadata.onNode(node, isUp);
         if (!isUp) {
@@ -184,12 +184,12 @@ public final class RemoteReadManager implements AutoCloseable {
     }
 
     /** Returns the partitions that consumers on this node watch. */
-    public WatchedPartitions watched() {
+    public WatchedPartitions watchedPartitions() {
         return watched;
     }
 
     /** Records the partitions that another node watches. */
-    public void onWatched(int node, BitSet partitionIds) {
+    public void onPeerWatchedPartitions(int node, BitSet partitionIds) {
         metadata.onWatched(node, partitionIds);
     }
 

@@ -80,7 +80,7 @@ final class RemoteReadService implements AutoCloseable {
 
     /** Queues a request whose type byte has already been read. Never blocks. */
     void onRequest(int node, MessageReader in) {
-        long number = in.int64();
+        long number = in.readLong();
         try {
             threads.execute(() -> answer(node, number, in));
         } catch (RejectedExecutionException _) {
@@ -93,22 +93,22 @@ final class RemoteReadService implements AutoCloseable {
         long allowedBytes;
         try {
             ReadRequest head = ReadRequest.read(in);
-            allowedBytes = in.hasMore() ? in.number() : Long.MAX_VALUE;
-            request = head.readQuery(in);
+            allowedBytes = in.hasMore() ? in.readVarLong() : Long.MAX_VALUE;
+            request = head.withQueryFrom(in);
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a read request from node {}: {}", node, e.toString());
             reject(node, number, e.toString());
             return;
         }
-        ReaderPoolGuard.run(() -> answer(node, number, request, allowedBytes));
+        ReaderPoolGuard.runWithoutColdStorage(() -> answer(node, number, request, allowedBytes));
     }
 
     private void answer(int node, long number, ReadRequest request, long allowedBytes) {
-        MessageWriter found = ReadResponse.begin(number).code(ReadResponse.FOUND);
+        MessageWriter found = ReadResponse.begin(number).writeTypeCode(ReadResponse.FOUND);
         try (EventPageWriter page = new EventPageWriter(found, allowedBytes, largeResponses)) {
             send(node, buildResponse(request, number, found, page));
         } catch (ReaderPoolGuard.InArchiveException _) {
-            archiveThreads.handOver(
+            archiveThreads.submit(
                     () -> answer(node, number, request, allowedBytes),
                     () ->
                             reject(
@@ -140,11 +140,11 @@ final class RemoteReadService implements AutoCloseable {
         if (reason != null) {
             return ReadResponse.unavailable(number, reason);
         }
-        ReadResponse.endFound(out, executeRead(request, out, page));
-        if (page.refusedBytes() > 0) {
+        ReadResponse.finishFoundResponse(out, executeRead(request, out, page));
+        if (page.rejectedBytes() > 0) {
             return ReadResponse.begin(number)
-                    .code(ReadResponse.TOO_LARGE)
-                    .number(page.refusedBytes());
+                    .writeTypeCode(ReadResponse.TOO_LARGE)
+                    .writeVarLong(page.rejectedBytes());
         }
         // Check again: this read may have discovered corruption, and so be incomplete.
         reason = unavailableReason(request.parts());
@@ -264,10 +264,11 @@ final class RemoteReadService implements AutoCloseable {
         long end = lookup.part().end();
         return switch (lookup.property()) {
             case LAST_VERSION -> store.streamVersion(streamId, lookup.key(), end);
-            case GENERATION_START -> store.generationStart(streamId, lookup.key(), end);
+            case GENERATION_START -> store.generationStartVersion(streamId, lookup.key(), end);
             case TRIM_HISTORY -> {
-                TrimTombstoneMetadata history = store.trimHistory(streamId, lookup.key(), end);
-                out.int64(history.previousNumber());
+                TrimTombstoneMetadata history =
+                        store.latestTrimMetadata(streamId, lookup.key(), end);
+                out.writeLong(history.previousNumber());
                 yield history.latestMillis();
             }
         };

@@ -52,28 +52,34 @@ public final class ReplicaCleaner {
         this.known = known;
         this.replicas = replicas;
         this.delayNanos = delay.toNanos();
-        replicas.setFloors(Map.copyOf(known.removed().floors()));
+        replicas.setDeletedLogFloors(Map.copyOf(known.removedReplicas().deletedLogFloors()));
     }
 
-    /** Starts a removal if one is due. Call after {@link PartitionMetadataCache#review}. */
-    public void review(long nowNanos, NodeIdentity self, @Nullable ReplicaPlacement placement) {
+    /**
+     * Starts a removal if one is due. Call after {@link
+     * PartitionMetadataCache#expireStaleMetadata}.
+     */
+    public void startDueRemovals(
+            long nowNanos, NodeIdentity self, @Nullable ReplicaPlacement placement) {
         long version = known.version();
         // A node that is leaving the cluster keeps its data, which the operator deletes.
         if (placement == null
                 || version == cleanVersion
                 || self.isFounding()
                 || IntStream.range(0, store.partitioning().partitionCount())
-                        .noneMatch(known::isHere)) {
+                        .noneMatch(known::isLocalVoter)) {
             return;
         }
         cleanVersion = version;
-        boolean isBusy = store.buckets().stream().anyMatch(bucket -> bucket.removal() != null);
+        boolean isBusy =
+                store.buckets().stream()
+                        .anyMatch(bucket -> bucket.activePartitionRemoval() != null);
         for (Bucket bucket : store.buckets()) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
                 Map<Integer, TermIndex> due = dueIn(open, nowNanos, self.nodeIndex(), placement);
                 if (!isBusy
                         && !due.isEmpty()
-                        && known.removed().save(device, self.clusterId(), due)) {
+                        && known.removedReplicas().save(device, self.clusterId(), due)) {
                     byBucket.computeIfPresent(
                             bucket.bucketId(),
                             (_, last) ->
@@ -96,7 +102,11 @@ public final class ReplicaCleaner {
                 TermIndex floor = known.movedTo(id, placement.replicasOf(id));
                 // A deposed leader may report less than an earlier deletion relied on.
                 if (floor == null
-                        || floor.compareTo(known.removed().floors().getOrDefault(id, floor)) < 0) {
+                        || floor.compareTo(
+                                        known.removedReplicas()
+                                                .deletedLogFloors()
+                                                .getOrDefault(id, floor))
+                                < 0) {
                     isMoving = true;
                 } else {
                     moved.put(id, floor);

@@ -25,7 +25,7 @@ final class ResponseMemoryLimiter {
     }
 
     static ResponseMemoryLimiter ofHeap() {
-        return new ResponseMemoryLimiter(Share.REMOTE_RESPONSES.bytes());
+        return new ResponseMemoryLimiter(Share.REMOTE_RESPONSES.limitBytes());
     }
 
     long limitBytes() {

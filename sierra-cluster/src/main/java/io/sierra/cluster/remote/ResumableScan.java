@@ -35,7 +35,7 @@ final class ResumableScan implements EventVisitor {
 
     /** Returns a policy for the local scan, whose skipped ranges count as delivered. */
     ScanSkipPolicy tracking(ScanSkipPolicy skips) {
-        if (skips.query().isAll()) {
+        if (skips.query().matchesAll()) {
             return skips;
         }
         return skips.withListener((first, end) -> {

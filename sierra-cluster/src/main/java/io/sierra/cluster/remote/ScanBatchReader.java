@@ -38,7 +38,7 @@ final class ScanBatchReader implements EventVisitor {
     private long lastNanos;
     private long afterLastEvent;
     private int lengthAtLastEventBytes;
-    private boolean hasRefused;
+    private boolean hasRejected;
 
     ScanBatchReader(
             EventReader store, ReadRequest.ScanBatch batch, Predicate<PartitionScan> isAvailable) {
@@ -63,10 +63,14 @@ final class ScanBatchReader implements EventVisitor {
             PartitionScan scan = queue.remove().scan();
             long next = read(scan, lastNanos == 0 ? 1 : step);
             lastNanos = Math.max(1, lastNanos);
-            out.number(scan.partitionId()).number(next).number(lastNanos).bytes(chunk.toBytes());
-            boolean hasPaused = skips.isSpent() && ScanSkipBudget.hasPaused(afterLastEvent, next);
+            out.writeVarLong(scan.partitionId())
+                    .writeVarLong(next)
+                    .writeVarLong(lastNanos)
+                    .writeBytes(chunk.toBytes());
+            boolean hasPaused =
+                    skips.isExhausted() && ScanSkipBudget.hasRemoteScanPaused(afterLastEvent, next);
             if (next > scan.range().first() && !hasPaused) {
-                queue.add(new ReadRequest.TimedScan(scan.from(next), lastNanos));
+                queue.add(new ReadRequest.TimedScan(scan.startingAt(next), lastNanos));
             }
         }
     }
@@ -75,7 +79,7 @@ final class ScanBatchReader implements EventVisitor {
         chunk = new MessageWriter(0);
         afterLastEvent = scan.range().first();
         lengthAtLastEventBytes = 0;
-        hasRefused = false;
+        hasRejected = false;
         try {
             if (isAvailable.test(scan)) {
                 long next =
@@ -87,7 +91,7 @@ final class ScanBatchReader implements EventVisitor {
                                 policy,
                                 this);
                 if (isAvailable.test(scan)) {
-                    return hasRefused ? endAtLastEvent() : next;
+                    return hasRejected ? endAtLastEvent() : next;
                 }
             }
         } catch (ReaderPoolGuard.InArchiveException e) {
@@ -106,7 +110,7 @@ final class ScanBatchReader implements EventVisitor {
     private long endAtLastEvent() {
         byte[] written = chunk.toBytes();
         chunk = new MessageWriter(lengthAtLastEventBytes);
-        chunk.room(lengthAtLastEventBytes).put(written, 0, lengthAtLastEventBytes);
+        chunk.ensureCapacity(lengthAtLastEventBytes).put(written, 0, lengthAtLastEventBytes);
         return afterLastEvent;
     }
 
@@ -118,7 +122,7 @@ final class ScanBatchReader implements EventVisitor {
     @Override
     public boolean onEvent(EventView event) {
         if (EventPage.lengthOf(event) > MAX_EVENT_BYTES) {
-            hasRefused = true;
+            hasRejected = true;
             return false;
         }
         EventPage.write(event, chunk);

@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 /** The reader of a node without a cluster, which passes every read to its store. */
 record StandaloneReader(EventReader store) implements NodeReader {
     @Override
-    public boolean isNear(int partitionId) {
+    public boolean isLocal(int partitionId) {
         return true;
     }
 
     @Override
-    public NodeReader nearby() {
+    public NodeReader localOnly() {
         return this;
     }
 
@@ -41,7 +41,7 @@ record StandaloneReader(EventReader store) implements NodeReader {
     }
 
     @Override
-    public NodeReader batching() {
+    public NodeReader withBatching() {
         return this;
     }
 
@@ -49,7 +49,7 @@ record StandaloneReader(EventReader store) implements NodeReader {
     public void prefetch(Stream<PartitionScan> scans, long events, IndexQuery query) {}
 
     @Override
-    public @Nullable NodeReader handOverPrefetched() {
+    public @Nullable NodeReader transferPrefetchedEvents() {
         return null;
     }
 
@@ -64,19 +64,19 @@ record StandaloneReader(EventReader store) implements NodeReader {
     }
 
     @Override
-    public @Nullable EventReader cached(
+    public @Nullable EventReader cachedReader(
             StreamId streamId, PartitionKey partitionKey, long watermark) {
-        return store.cached(streamId, partitionKey, watermark);
+        return store.cachedReader(streamId, partitionKey, watermark);
     }
 
     @Override
-    public @Nullable EventReader cached(EventId id) {
-        return store.cached(id);
+    public @Nullable EventReader cachedReader(EventId id) {
+        return store.cachedReader(id);
     }
 
     @Override
-    public BatchReadPrefetcher readAhead() {
-        return store.readAhead();
+    public BatchReadPrefetcher newPrefetcher() {
+        return store.newPrefetcher();
     }
 
     @Override
@@ -90,15 +90,15 @@ record StandaloneReader(EventReader store) implements NodeReader {
     }
 
     @Override
-    public long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+    public long generationStartVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
-        return store.generationStart(streamId, partitionKey, watermark);
+        return store.generationStartVersion(streamId, partitionKey, watermark);
     }
 
     @Override
-    public TrimTombstoneMetadata trimHistory(
+    public TrimTombstoneMetadata latestTrimMetadata(
             StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
-        return store.trimHistory(streamId, partitionKey, watermark);
+        return store.latestTrimMetadata(streamId, partitionKey, watermark);
     }
 
     @Override
@@ -137,8 +137,8 @@ record StandaloneReader(EventReader store) implements NodeReader {
     }
 
     @Override
-    public SequenceJumps jumps(int partitionId) throws IOException {
-        return store.jumps(partitionId);
+    public SequenceJumps sequenceJumps(int partitionId) throws IOException {
+        return store.sequenceJumps(partitionId);
     }
 
     @Override

@@ -16,34 +16,36 @@ final class StreamPageCodec {
     private StreamPageCodec() {}
 
     static void write(StreamListPage page, MessageWriter out) {
-        out.number(page.streams().size());
+        out.writeVarLong(page.streams().size());
         for (ListedStream stream : page.streams()) {
-            out.streamId(stream.streamId()).partitionKey(stream.partitionKey());
-            out.number(stream.partitionId()).number(stream.lastVersion()).int64(stream.lastNanos());
+            out.writeStreamId(stream.streamId()).writePartitionKey(stream.partitionKey());
+            out.writeVarLong(stream.partitionId())
+                    .writeVarLong(stream.lastVersion())
+                    .writeLong(stream.lastNanos());
         }
-        out.code(page.hasMore() ? 1 : 0);
-        page.goesOnAfter().ifPresent(out::streamId);
+        out.writeTypeCode(page.hasMore() ? 1 : 0);
+        page.resumeAfter().ifPresent(out::writeStreamId);
         if (page.streams().stream()
                 .anyMatch(stream -> stream.events() != stream.lastVersion() + 1)) {
-            page.streams().forEach(stream -> out.number(stream.events()));
+            page.streams().forEach(stream -> out.writeVarLong(stream.events()));
         }
     }
 
     static StreamListPage read(MessageReader in) {
         List<ListedStream> streams =
-                in.list(() ->
+                in.readList(() ->
                         new ListedStream(
-                                in.streamId(),
-                                in.partitionKey(),
-                                in.smallNumber(),
-                                in.number(),
-                                in.int64()));
-        Optional<StreamId> goesOnAfter =
-                in.code() == 0 ? Optional.empty() : Optional.of(in.streamId());
+                                in.readStreamId(),
+                                in.readPartitionKey(),
+                                in.readVarInt(),
+                                in.readVarLong(),
+                                in.readLong()));
+        Optional<StreamId> resumeAfter =
+                in.readTypeCode() == 0 ? Optional.empty() : Optional.of(in.readStreamId());
         if (in.hasMore()) {
-            streams.replaceAll(stream -> withEvents(stream, in.number()));
+            streams.replaceAll(stream -> withEvents(stream, in.readVarLong()));
         }
-        return new StreamListPage(streams, goesOnAfter);
+        return new StreamListPage(streams, resumeAfter);
     }
 
     private static ListedStream withEvents(ListedStream stream, long events) {

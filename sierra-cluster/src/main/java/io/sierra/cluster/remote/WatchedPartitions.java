@@ -29,7 +29,7 @@ public final class WatchedPartitions implements WatchListener {
     }
 
     /** Sets the listener for newly listed partitions that have no replica on this node. */
-    public void onAdded(Runnable listener) {
+    public void setAdditionListener(Runnable listener) {
         onAdded = listener;
     }
 

@@ -130,11 +130,11 @@ final class BucketReplicas {
             LocalReplica replica = factory.open(id, store, clock.time());
             factory.bootstrapIfFounding(replica);
             replicas.add(replica);
-            table.setView(id, replica.view());
+            table.setReplicaState(id, replica.view());
         }
         dueAt = new long[replicas.size()];
         Arrays.fill(dueAt, clock.time());
-        store.onAppended(this::onAppended);
+        store.setAppendListener(this::onAppended);
     }
 
     /** Lets another thread read this bucket's history. Call before the first tick. */
@@ -144,12 +144,15 @@ final class BucketReplicas {
 
     private void startHistoryReader() {
         if (wakeUp != null) {
-            history().start(Share.REPLICA_READ_AHEAD.bytes() / partitioning.bucketCount(), wakeUp);
+            history()
+                    .start(
+                            Share.REPLICA_READ_AHEAD.limitBytes() / partitioning.bucketCount(),
+                            wakeUp);
         }
     }
 
     private ReplicaCatchUpReader history() {
-        return bucket.store().replicatedLogs().history();
+        return bucket.store().replicatedLogs().catchUpReader();
     }
 
     private void onAppended(EncodedEntry entry) {
@@ -180,19 +183,19 @@ final class BucketReplicas {
 
     /** Starts to delete the logs that do not extend beyond their floors (rule M7). */
     void removeLogs(Map<Integer, TermIndex> floors) {
-        if (isOpen() && bucket.removal() == null) {
+        if (isOpen() && bucket.activePartitionRemoval() == null) {
             removing = new HashMap<>(floors);
             removing.entrySet()
                     .removeIf(
                             log -> !replicas.get(positionOf(log.getKey())).dispose(log.getValue()));
             if (!removing.isEmpty()) {
-                bucket.startRemoval(removing.keySet());
+                bucket.startPartitionRemoval(removing.keySet());
             }
         }
     }
 
     private void advanceRemoval() {
-        PartitionRemoval removal = bucket.removal();
+        PartitionRemoval removal = bucket.activePartitionRemoval();
         if (removal == null) {
             return;
         }
@@ -208,7 +211,7 @@ final class BucketReplicas {
 
     /** Reopens the bucket after healing, once other nodes lead its partitions. */
     private void advanceReopening() {
-        BucketReopener reopening = bucket.reopening();
+        BucketReopener reopening = bucket.pendingReopener();
         if (reopening == null || !isOpen() || clock.time() < nextReopeningAt) {
             return;
         }
@@ -220,7 +223,7 @@ final class BucketReplicas {
             return;
         }
         beforeSync.run();
-        boolean isReopened = reopening.advance();
+        boolean isReopened = reopening.tryReopen();
         clock.refresh();
         handOverUntil = NOT_STARTED;
         nextReopeningAt = clock.time() + 2 * HAND_OVER_MILLIS; // a long read may have prevented it
@@ -235,7 +238,7 @@ final class BucketReplicas {
      */
     private void onReopened(Predicate<LocalReplica> isRemoved) {
         BucketStore store = bucket.store();
-        store.onAppended(this::onAppended);
+        store.setAppendListener(this::onAppended);
         startHistoryReader();
         for (LocalReplica replica : List.copyOf(replicas)) {
             boolean wasStopped = replica.log().failure() != null;
@@ -251,7 +254,7 @@ final class BucketReplicas {
         for (LocalReplica replica : List.copyOf(replicas)) {
             if (replica.mayRetryReadsThatFailedBy(clock.time() - READ_RETRY_MILLIS)
                     && sync(store)) {
-                store.replicatedLogs().forgetFiles();
+                store.replicatedLogs().invalidateOpenFiles();
                 restart(replica);
             }
         }
@@ -265,7 +268,7 @@ final class BucketReplicas {
         LocalReplica replica = factory.open(id, bucket.store(), clock.time());
         dirty.remove(replicas.set(positionOf(id), replica));
         table.setLeader(id, null);
-        table.setView(id, replica.view());
+        table.setReplicaState(id, replica.view());
     }
 
     // ---- Input
@@ -292,7 +295,7 @@ final class BucketReplicas {
         replica.isActive = true;
         if (!replica.isQuiet()) {
             markDirty(replica);
-            if (bucket.store().replicatedLogs().isBatchLarge()) {
+            if (bucket.store().replicatedLogs().shouldEndBatch()) {
                 var _ = processBatch();
             }
         }
@@ -313,7 +316,7 @@ final class BucketReplicas {
     // ---- Timers
 
     long nanosUntilDeadlines(long nowNanos) {
-        return isOpen() ? bucket.deadlines().nanosUntilRound(nowNanos) : Long.MAX_VALUE;
+        return isOpen() ? bucket.deadlineScheduler().nanosUntilNextRound(nowNanos) : Long.MAX_VALUE;
     }
 
     void fireDeadlines(long nowNanos) {
@@ -368,7 +371,7 @@ final class BucketReplicas {
                 replica.checkDisk(clock.time());
             }
             replica.onTick(clock.time());
-            table.setView(replica.partitionId(), replica.view());
+            table.setReplicaState(replica.partitionId(), replica.view());
             markDirty(replica);
             replica.isActive = isDue || !replica.isQuiet();
         }
@@ -386,12 +389,12 @@ final class BucketReplicas {
                 history().evictUnused();
                 retryFailedReads(store);
                 if (!hasWritten || clock.time() - notedAt >= DURABLE_END_MILLIS) {
-                    store.noteDurableEnd();
+                    store.writeDurableEndMarker();
                     notedAt = clock.time();
                 }
                 if (store.readOnlyReason() != null) {
                     // A full node receives no appends, so nothing else would notice freed space.
-                    var _ = store.replicatedLogs().hasRoomForEvents();
+                    var _ = store.replicatedLogs().hasDiskSpaceForEvents();
                 }
                 hasWritten = false;
             } catch (IOException e) {
@@ -450,7 +453,7 @@ final class BucketReplicas {
             dirty.clear();
         }
         boolean isStuck =
-                store.waitsForRoom()
+                store.isWaitingForDiskSpace()
                         || store.failure() != null
                         || isAnyDirty(LocalReplica::lacksRoom);
         return isSettled || isStuck ? 0 : 1;
@@ -470,8 +473,8 @@ final class BucketReplicas {
             assert store.failure() != null : e; // replicas learn of it before the next reply
             return false;
         }
-        store.drainStaged((_, _) -> {});
-        return !store.waitsForRoom();
+        store.drainStagedLogEnds((_, _) -> {});
+        return !store.isWaitingForDiskSpace();
     }
 
     /** Makes committed events visible, then replies to the requests that waited for them. */
@@ -480,11 +483,11 @@ final class BucketReplicas {
         for (LocalReplica replica : dirty) {
             hasCommitted |= replica.log().takeCommitted();
             if (replica.noteLeader()) {
-                table.setView(replica.partitionId(), replica.view());
+                table.setReplicaState(replica.partitionId(), replica.view());
                 table.setLeader(replica.partitionId(), replica.leader());
-            } else if (replica.hasReconfiguredSince(table.viewOf(replica.partitionId()))) {
+            } else if (replica.hasReconfiguredSince(table.replicaStateOf(replica.partitionId()))) {
                 // If this replica goes offline, its reads must find the voters that it has added.
-                table.setView(replica.partitionId(), replica.view());
+                table.setReplicaState(replica.partitionId(), replica.view());
             }
         }
         if (hasCommitted) {

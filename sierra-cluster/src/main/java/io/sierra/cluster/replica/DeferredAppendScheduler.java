@@ -36,11 +36,11 @@ final class DeferredAppendScheduler {
 
     /** Stages held appends for one time slice. */
     void stage(TimeSlice slice, long nowMillis) {
-        slice.renew();
-        while (!replicas.isEmpty() && slice.allowsNext()) {
+        slice.restart();
+        while (!replicas.isEmpty() && slice.hasTimeLeft()) {
             LocalReplica replica = replicas.removeFirst();
             boolean hasMore = replica.stageNextHeld(nowMillis);
-            while (hasMore && slice.allowsNext()) {
+            while (hasMore && slice.hasTimeLeft()) {
                 hasMore = replica.stageNextHeld(nowMillis);
             }
             replica.answer(); // the result of a retry may already be final

@@ -145,8 +145,8 @@ final class LocalReplica implements ReplicaActions {
                         context.times(),
                         context.random(),
                         context.copyLimits().ofBucket(store.bucketId()),
-                        store.replicatedLogs().promised(partitionId),
-                        store.confirmedLogIndex(partitionId),
+                        store.replicatedLogs().promisedTerm(partitionId),
+                        store.committedLogIndex(partitionId),
                         time);
     }
 
@@ -158,17 +158,17 @@ final class LocalReplica implements ReplicaActions {
         return log;
     }
 
-    ReplicaStateSnapshot view() {
-        return new ReplicaStateSnapshot(
-                protocol.heardLeader(),
+    ReplicaStateView view() {
+        return new ReplicaStateView(
+                protocol.reachableLeader(),
                 protocol.term(),
                 log.configurationIndex(),
-                protocol.watermark(),
+                protocol.committedIndex(),
                 store.lastLogIndex(partitionId),
                 log.configuration().voters(),
                 leaderChanges,
                 protocol.lag(),
-                log.conflictFrom(protocol.divergedFrom()));
+                log.conflictFrom(protocol.firstDivergentIndex()));
     }
 
     /** Marks a log inherited from the previous incarnation as possibly unsynced. */
@@ -188,7 +188,7 @@ final class LocalReplica implements ReplicaActions {
     }
 
     /** Returns true if this replica leads, and its configuration differs from that of a view. */
-    boolean hasReconfiguredSince(ReplicaStateSnapshot view) {
+    boolean hasReconfiguredSince(ReplicaStateView view) {
         return log.configurationIndex() != view.configurationIndex() && self.equals(lastLeader);
     }
 
@@ -200,7 +200,7 @@ final class LocalReplica implements ReplicaActions {
     /** Bootstraps the partition with this node as its only voter, unless it is a voter already. */
     void bootstrap(int serveFrom) {
         if (!log.configuration().voters().contains(self)
-                && log.end().equals(protocol.electionEnd())) {
+                && log.end().equals(protocol.minLogEndForVote())) {
             var _ =
                     log.writeConfiguration(
                             log.end().term(), new VoterConfiguration(List.of(self), serveFrom));
@@ -209,27 +209,27 @@ final class LocalReplica implements ReplicaActions {
 
     /** Describes the log for a recovery; empty if the replica cannot take part. */
     Optional<ReplicaLogSummary> report() {
-        if (log.failure() != null || protocol.divergedFrom() > 0) {
+        if (log.failure() != null || protocol.firstDivergentIndex() > 0) {
             return Optional.empty();
         }
-        var uncommitted = store.replicatedLogs().unconfirmed(partitionId);
+        var uncommitted = store.replicatedLogs().uncommittedEntries(partitionId);
         return Optional.of(
                 new ReplicaLogSummary(
                         self,
                         log.end(),
-                        Math.max(protocol.term(), protocol.electionEnd().term()),
-                        protocol.watermark(),
+                        Math.max(protocol.term(), protocol.minLogEndForVote().term()),
+                        protocol.committedIndex(),
                         uncommitted.isEmpty()
-                                ? confirmedEnd()
+                                ? committedEnd()
                                 : uncommitted.getLast().endSequence(),
                         log.configuration().voters(),
-                        protocol.electionEnd()));
+                        protocol.minLogEndForVote()));
     }
 
     // ---- Inputs
 
     boolean force(long time, ForcedVoters forced, Runnable onDurable) {
-        return protocol.force(time, forced, onDurable);
+        return protocol.forceVoters(time, forced, onDurable);
     }
 
     void setFenced(long time, boolean fenced) {
@@ -243,7 +243,7 @@ final class LocalReplica implements ReplicaActions {
     }
 
     void setFloor(TermIndex floor) {
-        protocol.setFloor(floor);
+        protocol.setDeletedLogFloor(floor);
     }
 
     /** Marks the log for deletion, unless it goes beyond the floor (rule M7). */
@@ -270,7 +270,9 @@ final class LocalReplica implements ReplicaActions {
 
     /** Returns true if this replica leads, and its store can validate appends. */
     boolean mayStage() {
-        return protocol.isServing() && protocol.watermark() >= reopenedAt && hasEnoughVoters();
+        return protocol.isAcceptingAppends()
+                && protocol.committedIndex() >= reopenedAt
+                && hasEnoughVoters();
     }
 
     /** Returns false while a restored partition would commit with too few copies (rule M9). */
@@ -285,13 +287,13 @@ final class LocalReplica implements ReplicaActions {
                 && held.isEmpty()
                 && !log.hasCommitted()
                 && !isUnsynced()
-                && !protocol.hasNews()
+                && !protocol.hasPendingMessages()
                 && Objects.equals(protocol.leader(), lastLeader);
     }
 
     /** Returns when {@link #onTick} is next due, unless another input arrives first. */
     long dueAt() {
-        return waitsForArchive ? Long.MIN_VALUE : protocol.dueAt();
+        return waitsForArchive ? Long.MIN_VALUE : protocol.nextTickMillis();
     }
 
     void onTick(long time) {
@@ -334,12 +336,12 @@ final class LocalReplica implements ReplicaActions {
         return hasFailed
                 && failedAt <= time
                 && store.failure() == null
-                && store.damageOf(partitionId) == null;
+                && store.corruptionOf(partitionId) == null;
     }
 
     /** Warns of a log divergence only if two checks in a row find it, as it may be transient. */
     private void checkForConflict() {
-        Conflict now = log.conflictFrom(protocol.divergedFrom());
+        Conflict now = log.conflictFrom(protocol.firstDivergentIndex());
         if (now != null && now.equals(conflict) && !now.equals(loggedConflict)) {
             loggedConflict = now;
             LOG.warn(
@@ -351,7 +353,7 @@ final class LocalReplica implements ReplicaActions {
     }
 
     private String describe(Conflict found) {
-        if (log.isGuessed(protocol.divergedFrom())) {
+        if (log.isGuessed(protocol.firstDivergentIndex())) {
             return "this node has accepted a loss at the end of its log, which the leader does not"
                     + " share. If `sierradb cluster status` keeps reporting this conflict, move"
                     + " this node's data away, and restart the node with an empty data directory";
@@ -369,35 +371,35 @@ final class LocalReplica implements ReplicaActions {
     }
 
     void onNodeGone(long time, int node) {
-        protocol.onNodeGone(time, node);
+        protocol.onNodeDown(time, node);
     }
 
     void onLeftOut(long configurationIndex) {
-        protocol.onLeftOut(configurationIndex);
+        protocol.onRemovedFromVoters(configurationIndex);
     }
 
     void allowDormancy(long time, boolean allowed) {
-        protocol.allowDormancy(time, allowed);
+        protocol.setDormancyAllowed(time, allowed);
     }
 
     void onTimeoutsChanged(long time) {
-        protocol.setTimes(time, timeouts.times());
+        protocol.setTimeouts(time, timeouts.times());
     }
 
     void setFullNodes(long time, Map<Integer, Long> usableBytes) {
         fullNodes = usableBytes;
-        protocol.setFullNodes(time, usableBytes.keySet());
-        log.setMajorityFull(protocol.isMajorityFull());
+        protocol.setDiskFullNodes(time, usableBytes.keySet());
+        log.setMajorityFull(protocol.isMajorityDiskFull());
     }
 
     void setTarget(List<Member> members) {
-        protocol.setTarget(members);
+        protocol.setTargetVoters(members);
     }
 
     /** Starts a leadership transfer; returns true if this node is still the leader. */
     boolean handOver(long time) {
         if (protocol.isLeading()) {
-            protocol.handOver(time);
+            protocol.transferLeadership(time);
         }
         return protocol.isLeading();
     }
@@ -406,13 +408,13 @@ final class LocalReplica implements ReplicaActions {
 
     /** Validates and stages an append, or holds it back until that is possible. */
     void append(AppendRequest request, long nowMillis) {
-        boolean isServing = protocol.isServing();
-        if ((!isServing && !protocol.isChangingHands()) || !hasEnoughVoters()) {
+        boolean isServing = protocol.isAcceptingAppends();
+        if ((!isServing && !protocol.isInLeadershipTransition()) || !hasEnoughVoters()) {
             answers.complete(request, noLeaderResult());
         } else if (!mayStage() || pendingBytes >= maxPendingBytes || !held.isEmpty()) {
             held.addLast(request);
             if (waitsForArchive && isServing) {
-                store.readAheadFor(request, nowMillis);
+                store.prefetchFromColdStorage(request, nowMillis);
             }
         } else {
             validateAndStage(request, nowMillis);
@@ -420,16 +422,16 @@ final class LocalReplica implements ReplicaActions {
     }
 
     private void validateAndStage(AppendRequest request, long nowMillis) {
-        if (RoutedAppend.followsRetry(request)) {
+        if (RoutedAppend.isBehindPendingRetry(request)) {
             waitsForArchive = false;
             answers.complete(request, noLeaderResult());
             return;
         }
         long before = store.lastLogIndex(partitionId);
-        AppendResult result = store.stage(request, asLeader(nowMillis));
+        AppendResult result = store.stageAppend(request, asLeader(nowMillis));
         long index = store.lastLogIndex(partitionId);
         hasAppended |= index > before; // even a rejected append may have fired a deadline
-        waitsForArchive = BucketStore.waitsForArchive(result);
+        waitsForArchive = BucketStore.isWaitingForColdStorage(result);
         if (waitsForArchive) {
             held.addFirst(request);
             return;
@@ -444,17 +446,17 @@ final class LocalReplica implements ReplicaActions {
         }
         long length = index > before ? log.lastLengthBytes() : 0;
         pendingBytes += length;
-        long round = needsCheck ? protocol.nextRound() : 0;
+        long round = needsCheck ? protocol.requestHeartbeatRound() : 0;
         pendingReplies.addLast(new PendingReply(index, round, length, request, result));
     }
 
     /** Prepares the store for appends in the current term. Requires {@link #isServing}. */
     BucketStore.Leader asLeader(long nowMillis) {
         if (cachedTerm != protocol.term()) {
-            store.forgetAppends(partitionId);
+            store.clearAppendCaches(partitionId);
             cachedTerm = protocol.term();
         }
-        Failure diskFull = protocol.isMajorityFull() ? fullDisk() : null;
+        Failure diskFull = protocol.isMajorityDiskFull() ? fullDisk() : null;
         return new BucketStore.Leader(protocol.term(), nowMillis, diskFull);
     }
 
@@ -475,8 +477,8 @@ final class LocalReplica implements ReplicaActions {
                         || failure instanceof Failure.AllocationFailed
                         || failure instanceof Failure.IndexingFailed
                         || failure instanceof Failure.PartitionFailed)
-                && protocol.hearsVoterWithRoom()
-                && !protocol.isMajorityFull();
+                && protocol.hasReachableVoterWithDiskSpace()
+                && !protocol.isMajorityDiskFull();
     }
 
     /** Returns true if the result is valid only once a quorum confirms the leadership (C5). */
@@ -490,7 +492,8 @@ final class LocalReplica implements ReplicaActions {
     void findEnd(LongConsumer receiver) {
         if (isServing()) {
             readIndexRequests.addLast(
-                    new ReadIndexRequest(protocol.nextRound(), confirmedEnd(), receiver));
+                    new ReadIndexRequest(
+                            protocol.requestHeartbeatRound(), committedEnd(), receiver));
         } else {
             receiver.accept(ReplicaManager.NO_END);
         }
@@ -498,12 +501,12 @@ final class LocalReplica implements ReplicaActions {
 
     /** Returns true if this replica believes that it leads and can serve clients. */
     boolean isServing() {
-        return protocol.isServing();
+        return protocol.isAcceptingAppends();
     }
 
     /** Returns the exclusive end of the sequences known to be committed. */
-    long confirmedEnd() {
-        return store.watermark(partitionId).end();
+    long committedEnd() {
+        return store.watermark(partitionId).endSequence();
     }
 
     private AppendResult noLeaderResult() {
@@ -522,7 +525,7 @@ final class LocalReplica implements ReplicaActions {
 
     /** Publishes what this replica reports to read barriers (rule B3). */
     private void publishTerm() {
-        boolean mayReport = !hasFailed && !isFenced && protocol.divergedFrom() == 0;
+        boolean mayReport = !hasFailed && !isFenced && protocol.firstDivergentIndex() == 0;
         List<Member> voters = isServing() ? log.configuration().voters() : List.of();
         table.setTerm(
                 partitionId,
@@ -537,7 +540,7 @@ final class LocalReplica implements ReplicaActions {
             answers.complete(first.request, first.result);
         }
         while (!readIndexRequests.isEmpty()
-                && protocol.isEchoed(readIndexRequests.getFirst().round)) {
+                && protocol.isRoundAcknowledged(readIndexRequests.getFirst().round)) {
             ReadIndexRequest first = readIndexRequests.removeFirst();
             first.receiver.accept(first.end);
         }
@@ -556,26 +559,26 @@ final class LocalReplica implements ReplicaActions {
     }
 
     private boolean isFinal(PendingReply first) {
-        return first.logIndex <= protocol.watermark()
-                && (first.round == 0 || protocol.isEchoed(first.round));
+        return first.logIndex <= protocol.committedIndex()
+                && (first.round == 0 || protocol.isRoundAcknowledged(first.round));
     }
 
     // ---- Disk
 
     /** Returns true if a promise or log entry is not durable yet. */
     boolean isUnsynced() {
-        return unwrittenPromise != 0 || protocol.writes() > syncedWrite;
+        return unwrittenPromise != 0 || protocol.lastWriteNumber() > syncedWrite;
     }
 
     /** Adds any pending promise to the next disk write, and records what that write covers. */
     void beforeWrite() {
         if (unwrittenPromise != 0
-                && store.replicatedLogs().promise(partitionId, unwrittenPromise)) {
+                && store.replicatedLogs().promiseTerm(partitionId, unwrittenPromise)) {
             unwrittenPromise = 0;
         }
         lacksRoom = unwrittenPromise != 0;
         if (!lacksRoom) {
-            submittedWrite = protocol.writes();
+            submittedWrite = protocol.lastWriteNumber();
         }
     }
 
@@ -586,7 +589,7 @@ final class LocalReplica implements ReplicaActions {
 
     /** Records that everything up to the last {@link #beforeWrite} is durable. */
     void onSynced(long time) {
-        log.onWritten(protocol.sharedIndex());
+        log.onWritten(protocol.fullyReplicatedIndex());
         syncedWrite = submittedWrite;
         protocol.onSynced(time, submittedWrite);
     }
@@ -602,7 +605,7 @@ final class LocalReplica implements ReplicaActions {
     }
 
     @Override
-    public void writePromise(long promised) {
+    public void persistTerm(long promised) {
         unwrittenPromise = promised;
         // Not publishTerm: a leader that learns of a later term promises before it steps down.
         table.setTerm(partitionId, null);
@@ -619,7 +622,7 @@ final class LocalReplica implements ReplicaActions {
     }
 
     @Override
-    public void onForgotten() {
+    public void onDataLossReported() {
         onForgotten.accept(self.incarnation());
     }
 

@@ -30,8 +30,8 @@ record PublishedTerm(Member member, long term, List<Member> voters, BucketStore 
 
     /** Returns null if the store has failed, because its end then no longer follows the commits. */
     @Nullable TermReport report(int partitionId) {
-        long end = store.watermark(partitionId).end();
-        boolean isIntact = store.failure() == null && store.damageOf(partitionId) == null;
+        long end = store.watermark(partitionId).endSequence();
+        boolean isIntact = store.failure() == null && store.corruptionOf(partitionId) == null;
         return isIntact ? new TermReport(member, term, voters, end) : null;
     }
 }

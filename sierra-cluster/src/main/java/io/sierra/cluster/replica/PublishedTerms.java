@@ -55,7 +55,7 @@ public final class PublishedTerms {
     public long @Nullable [] readEnds() {
         long[] ends = new long[led.length];
         for (int i = 0; i < ends.length; i++) {
-            ends[i] = led[i].end();
+            ends[i] = led[i].endSequence();
         }
         return stores.stream().allMatch(BucketStore::isIntact) ? ends : null;
     }

@@ -110,7 +110,7 @@ public final class ReplicaAgent implements Runnable {
         this.clock = new EventLoopClock(nanoTime, context.clock());
         this.slice = clock.newTimeSlice();
         this.timeouts = new AdaptiveTimeouts(context.times(), clock.read());
-        this.factory = new ReplicaFactory(context, outgoing, sinks::answer, timeouts);
+        this.factory = new ReplicaFactory(context, outgoing, sinks::dispatch, timeouts);
         this.buckets = buckets.stream().map(this::replicasOf).toList();
         this.bucketsById = new BucketReplicas[partitioning.bucketCount()];
         for (BucketReplicas owned : this.buckets) {
@@ -133,12 +133,12 @@ public final class ReplicaAgent implements Runnable {
             return null;
         }
         Bucket bucket = bucketOf(partitionOf(request)).bucket();
-        bucket.backPressure().increment(Cause.WRITER_QUEUE);
+        bucket.backPressureCounts().increment(Cause.WRITER_QUEUE);
         return new Failure.MailboxFull(bucket.bucketId());
     }
 
     /** Returns the number of queued appends. */
-    public int queued() {
+    public int queuedAppendCount() {
         return mailbox.size();
     }
 
@@ -169,14 +169,12 @@ public final class ReplicaAgent implements Runnable {
     }
 
     /** Pauses this thread for a snapshot, and verifies its leaderships in the same task. */
-    void pause(SnapshotWritePause pause) {
+    void pause(CutWritePause pause) {
         mailbox.execute(() -> {
-            List<SnapshotWritePause.Led> led = new ArrayList<>();
+            List<CutWritePause.Led> led = new ArrayList<>();
             forEachReplica(replica -> {
                 if (replica.isServing()) {
-                    led.add(
-                            new SnapshotWritePause.Led(
-                                    replica.partitionId(), replica.confirmedEnd()));
+                    led.add(new CutWritePause.Led(replica.partitionId(), replica.committedEnd()));
                 }
             });
             pause.block(led);
@@ -237,7 +235,7 @@ public final class ReplicaAgent implements Runnable {
     }
 
     /** Handles a node that appears to be down. */
-    public void onNodeGone(int node) {
+    public void onNodeDown(int node) {
         mailbox.execute(() -> {
             while (!history.isEmpty()) { // or the node would seem to be heard again
                 onHistory(history.remove());
@@ -347,7 +345,7 @@ public final class ReplicaAgent implements Runnable {
     }
 
     /** Sets the target voters of partitions, by partition id. */
-    public void setTargets(Map<Integer, List<Member>> wanted) {
+    public void setTargetVoters(Map<Integer, List<Member>> wanted) {
         mailbox.execute(() -> {
             factory.setTargets(wanted);
             wanted.forEach((id, members) -> {
@@ -370,7 +368,7 @@ public final class ReplicaAgent implements Runnable {
     }
 
     /** Transfers all leaderships; the returned latch opens on completion or timeout. */
-    public CountDownLatch letOthersLead() {
+    public CountDownLatch transferLeadership() {
         mailbox.execute(this::beginHandOver);
         return handedOver;
     }
@@ -448,12 +446,14 @@ public final class ReplicaAgent implements Runnable {
         clock.beginIteration(nowNanos);
         batchBytes = 0;
         hasLiveInput = false;
-        slice.renew();
+        slice.restart();
         int work = runTasks();
         work += stageHistory();
         for (BucketReplicas owned : buckets) {
             if (owned.isOpen()
-                    && owned.bucket().deadlines().isRoundDue(nowNanos, mailbox.size() > 0)) {
+                    && owned.bucket()
+                            .deadlineScheduler()
+                            .isRoundDue(nowNanos, mailbox.size() > 0)) {
                 owned.fireDeadlines(nowNanos);
             }
         }
@@ -485,8 +485,8 @@ public final class ReplicaAgent implements Runnable {
     private int stageHistory() {
         int messages = 0;
         long bytes = 0;
-        slice.renew();
-        while (!history.isEmpty() && bytes < historyLimit() && slice.allowsNext()) {
+        slice.restart();
+        while (!history.isEmpty() && bytes < historyLimit() && slice.hasTimeLeft()) {
             CatchUpMessageQueue.Received next = history.remove();
             bytes += next.lengthBytes();
             onHistory(next);
@@ -516,9 +516,9 @@ public final class ReplicaAgent implements Runnable {
     /** Stages appends in groups, whose index lookups wait for the disk concurrently. */
     private int drainMailbox() {
         int drained = 0;
-        slice.renew();
+        slice.restart();
         while (drained < APPEND_LIMIT
-                && !slice.isUsedUp()
+                && !slice.isExhausted()
                 && mailbox.peek(group, BucketStore.PREFETCH_GROUP)) {
             if (group.size() > 1) {
                 prefetch();
@@ -555,7 +555,7 @@ public final class ReplicaAgent implements Runnable {
     }
 
     private void reject(AppendRequest request, Failure failure) {
-        sinks.answer(request, new AppendResult.Refused(failure));
+        sinks.dispatch(request, new AppendResult.Refused(failure));
     }
 
     private void forEachReplica(Consumer<LocalReplica> input) {

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaManager {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaManager.class);
 
-    /** Result of {@link #findEnd} if this node is not the leader. */
+    /** Result of {@link #requestReadIndex} if this node is not the leader. */
     public static final long NO_END = -1;
 
     private static final int MANY_PARTITIONS = 256;
@@ -77,19 +77,19 @@ public final class ReplicaManager {
     }
 
     /** Reports the exclusive committed end once a quorum confirms leadership, or NO_END. */
-    public void findEnd(int partitionId, LongConsumer receiver) {
+    public void requestReadIndex(int partitionId, LongConsumer receiver) {
         agentOf(partitionId).findEnd(partitionId, receiver);
     }
 
     /** Briefly pauses all bucket threads. */
-    public void pause(SnapshotWritePause pause) {
+    public void pauseWrites(CutWritePause pause) {
         pause.begin(agents.size());
         agents.forEach(agent -> agent.pause(pause));
     }
 
     /** Returns the number of appends queued for a bucket's thread. */
-    public int queued(int bucketId) {
-        return agentsByBucket.get(bucketId).queued();
+    public int queuedAppendCount(int bucketId) {
+        return agentsByBucket.get(bucketId).queuedAppendCount();
     }
 
     /** Decodes and dispatches a batch of replication messages from another node. */
@@ -119,33 +119,36 @@ public final class ReplicaManager {
     }
 
     /** Handles a node that appears to be down. */
-    public void onNodeGone(int node) {
-        agents.forEach(agent -> agent.onNodeGone(node));
+    public void onNodeDown(int node) {
+        agents.forEach(agent -> agent.onNodeDown(node));
     }
 
     /** Records that a committed CONFIG entry, absent from the local log, removed this node. */
-    public void onLeftOut(int partitionId, long configurationIndex) {
+    public void onRemovedFromVoters(int partitionId, long configurationIndex) {
         agentOf(partitionId).onLeftOut(partitionId, configurationIndex);
     }
 
-    /** See {@link PartitionReplica#setFloor}. Call with the stored floors before the agents run. */
-    public void setFloors(Map<Integer, TermIndex> floors) {
+    /**
+     * See {@link PartitionReplica#setDeletedLogFloor}. Call with the stored floors before the
+     * agents run.
+     */
+    public void setDeletedLogFloors(Map<Integer, TermIndex> floors) {
         agents.forEach(agent -> agent.setFloors(floors));
     }
 
     /** Starts to delete logs of one bucket. Their floors, by partition id, must be durable. */
     public void removeLogs(int bucketId, Map<Integer, TermIndex> floors) {
-        setFloors(floors);
+        setDeletedLogFloors(floors);
         agentsByBucket.get(bucketId).removeLogs(bucketId, floors);
     }
 
     /** Describes a partition's log for a recovery; empty if the log is loading or unusable. */
-    public CompletableFuture<Optional<ReplicaLogSummary>> report(int partitionId) {
+    public CompletableFuture<Optional<ReplicaLogSummary>> summarizeLog(int partitionId) {
         return agentOf(partitionId).report(partitionId);
     }
 
-    /** See {@link PartitionReplica#force}. Completes with true once the entry is durable. */
-    public CompletableFuture<Boolean> force(ForcedVoters forced) {
+    /** See {@link PartitionReplica#forceVoters}. Completes with true once the entry is durable. */
+    public CompletableFuture<Boolean> forceVoters(ForcedVoters forced) {
         return agentOf(forced.partitionId()).force(forced);
     }
 
@@ -154,8 +157,8 @@ public final class ReplicaManager {
         agents.forEach(agent -> agent.setFenced(fenced));
     }
 
-    /** See {@link PartitionReplica#allowDormancy}. Disabled by default. */
-    public void allowDormancy(boolean allowed) {
+    /** See {@link PartitionReplica#setDormancyAllowed}. Disabled by default. */
+    public void setDormancyAllowed(boolean allowed) {
         agents.forEach(agent -> agent.allowDormancy(allowed));
     }
 
@@ -173,28 +176,28 @@ public final class ReplicaManager {
     }
 
     /** Returns why a bucket cannot store entries (a full, failed or hung disk), or null. */
-    public @Nullable String stallOf(int bucketId, Duration timeout) {
+    public @Nullable String stallReason(int bucketId, Duration timeout) {
         return agentsByBucket.get(bucketId).stallOf(buckets.get(bucketId), timeout.toNanos());
     }
 
-    /** Returns true if {@link #stallOf} has a reason for any bucket. */
-    public boolean isAnyStalled(Duration timeout) {
-        return buckets.stream().anyMatch(bucket -> stallOf(bucket.bucketId(), timeout) != null);
+    /** Returns true if {@link #stallReason} has a reason for any bucket. */
+    public boolean isAnyBucketStalled(Duration timeout) {
+        return buckets.stream().anyMatch(bucket -> stallReason(bucket.bucketId(), timeout) != null);
     }
 
     /** Returns true if any bucket is read-only, usually because the disk is full. */
-    public boolean lackRoom() {
+    public boolean isAnyBucketReadOnly() {
         return agents.stream().anyMatch(ReplicaAgent::lacksRoom);
     }
 
     /** Sets the nodes with full disks, which should not lead: free bytes by node index. */
-    public void setFullNodes(Map<Integer, Long> usableBytes) {
+    public void setDiskFullNodes(Map<Integer, Long> usableBytes) {
         agents.forEach(agent -> agent.setFullNodes(usableBytes));
     }
 
     /** Sets the target voters of partitions, by partition id. */
-    public void setTargets(Map<Integer, List<Member>> targets) {
-        agents.forEach(agent -> agent.setTargets(targets));
+    public void setTargetVoters(Map<Integer, List<Member>> targets) {
+        agents.forEach(agent -> agent.setTargetVoters(targets));
     }
 
     /** Bootstraps all partitions with this node as the only voter. */

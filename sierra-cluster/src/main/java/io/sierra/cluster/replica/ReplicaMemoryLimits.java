@@ -17,10 +17,10 @@ public record ReplicaMemoryLimits(long recentBytes, long pendingBytes, long mess
     /** Derives the limits from the heap size and the numbers of partitions and bucket threads. */
     public static ReplicaMemoryLimits of(int partitions, int threads, long segmentSizeBytes) {
         return new ReplicaMemoryLimits(
-                Share.REPLICA_LOG_TAILS.bytes() / partitions,
+                Share.REPLICA_LOG_TAILS.limitBytes() / partitions,
                 Math.min(
-                        Share.UNCOMMITTED_PER_PARTITION.bytes(),
+                        Share.UNCOMMITTED_PER_PARTITION.limitBytes(),
                         segmentSizeBytes / SEGMENT_DIVISOR),
-                Share.REPLICA_MESSAGES.bytes() / threads);
+                Share.REPLICA_MESSAGES.limitBytes() / threads);
     }
 }

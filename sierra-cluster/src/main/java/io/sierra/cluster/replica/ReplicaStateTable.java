@@ -22,7 +22,7 @@ public final class ReplicaStateTable {
     public static final int NOBODY = -1;
 
     private final AtomicIntegerArray leaders;
-    private final AtomicReferenceArray<ReplicaStateSnapshot> views;
+    private final AtomicReferenceArray<ReplicaStateView> views;
     private final AtomicReferenceArray<@Nullable PublishedTerm> terms;
     private final AtomicLong version = new AtomicLong();
     private final AtomicLong termsVersion = new AtomicLong(1);
@@ -43,17 +43,17 @@ public final class ReplicaStateTable {
         terms = new AtomicReferenceArray<>(partitionCount);
         for (int id = 0; id < partitionCount; id++) {
             leaders.set(id, NOBODY);
-            views.set(id, ReplicaStateSnapshot.UNKNOWN);
+            views.set(id, ReplicaStateView.UNKNOWN);
         }
     }
 
     /** Sets the listener that receives a partition id whenever its leader changes or is lost. */
-    public void onLeaderChanged(IntConsumer listener) {
+    public void setLeaderChangeListener(IntConsumer listener) {
         onLeaderChanged = listener;
     }
 
     /** Sets the source of {@link #minimumVoters}. Call before the replicas start. */
-    public void takeMinimumVotersFrom(IntSupplier source) {
+    public void setMinimumVotersSource(IntSupplier source) {
         minimumVoters = source;
     }
 
@@ -68,12 +68,12 @@ public final class ReplicaStateTable {
     }
 
     /** Returns the most recently published state of a partition. */
-    public ReplicaStateSnapshot viewOf(int partitionId) {
+    public ReplicaStateView replicaStateOf(int partitionId) {
         return views.get(partitionId);
     }
 
     /** Returns the local replica's current report; null if it is loading, offline or fenced. */
-    public @Nullable TermReport reportOf(int partitionId) {
+    public @Nullable TermReport termReportOf(int partitionId) {
         PublishedTerm published = terms.get(partitionId);
         return published == null ? null : published.report(partitionId);
     }
@@ -112,7 +112,7 @@ public final class ReplicaStateTable {
         onLeaderChanged.accept(partitionId);
     }
 
-    public void setView(int partitionId, ReplicaStateSnapshot view) {
+    public void setReplicaState(int partitionId, ReplicaStateView view) {
         if (view.conflict() != null) {
             hasHadConflict = true;
         }

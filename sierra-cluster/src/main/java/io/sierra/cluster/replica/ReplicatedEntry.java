@@ -26,18 +26,18 @@ record ReplicatedEntry(EncodedEntry encoded) implements ReplicaLog.Entry {
     }
 
     @Override
-    public boolean hasGuessedEnd() {
-        return isLost() && encoded.run().hasGuessedEnd();
+    public boolean hasEstimatedEnd() {
+        return isLost() && encoded.decodeRange().hasEstimatedEnd();
     }
 
     @Override
-    public long span() {
+    public long indexCount() {
         return encoded.lastLogIndex() + 1 - encoded.logIndex();
     }
 
     @Override
     public ReplicaLog.Entry withoutFirst(long indexes) {
-        return new ReplicatedEntry(encoded.from(encoded.logIndex() + indexes));
+        return new ReplicatedEntry(encoded.suffixFrom(encoded.logIndex() + indexes));
     }
 
     @Override

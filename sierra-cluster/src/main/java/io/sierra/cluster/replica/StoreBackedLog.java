@@ -56,10 +56,10 @@ final class StoreBackedLog implements ReplicaLog {
     /** The last entry that predates this instance, or ends a lost run from another node. */
     private long lossBound;
 
-    /** Cached result of {@link #guessedFrom()}; negative until it is needed. */
+    /** Cached result of {@link #firstEstimatedLostIndex()}; negative until it is needed. */
     private long guessedFrom = -1;
 
-    /** The entry whose file was unavailable to {@link #guessedFrom()}, or 0. */
+    /** The entry whose file was unavailable to {@link #firstEstimatedLostIndex()}, or 0. */
     private long unreadIndex;
 
     private boolean awaitsHistory;
@@ -90,8 +90,8 @@ final class StoreBackedLog implements ReplicaLog {
         this.configuration = decodeConfiguration();
         this.end = new TermIndex(logs.lastTerm(partitionId), store.lastLogIndex(partitionId));
         this.lossBound = end.index();
-        terms.note(store.confirmedLogIndex(partitionId), logs.confirmedTerm(partitionId));
-        for (UncommittedEntry entry : logs.unconfirmed(partitionId)) {
+        terms.note(store.committedLogIndex(partitionId), logs.committedTerm(partitionId));
+        for (UncommittedEntry entry : logs.uncommittedEntries(partitionId)) {
             terms.note(entry.logIndex(), entry.term());
             terms.note(entry.lastLogIndex(), entry.term());
             if (entry.lost() != null) {
@@ -117,12 +117,12 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public long lastGoneIndex() {
+    public long lastExpiredOrLostIndex() {
         return lastGoneIndex;
     }
 
     @Override
-    public long lossBound() {
+    public long acceptedLossUpperBound() {
         return lossBound;
     }
 
@@ -135,14 +135,14 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public long guessedFrom() {
-        if (guessedFrom < 0 || (unreadIndex > 0 && isAtHand(unreadIndex))) {
+    public long firstEstimatedLostIndex() {
+        if (guessedFrom < 0 || (unreadIndex > 0 && isEntryReadyToRead(unreadIndex))) {
             guessedFrom = 0;
-            long index = logs.mayLackVersions(partitionId) ? end.index() : 0;
+            long index = logs.mayLackStreamVersions(partitionId) ? end.index() : 0;
             while (index > 0) {
                 List<EncodedEntry> read = readToSend(index, /* maxBytes= */ 0);
                 unreadIndex = read.isEmpty() ? index : 0;
-                if (read.isEmpty() || !new ReplicatedEntry(read.getFirst()).hasGuessedEnd()) {
+                if (read.isEmpty() || !new ReplicatedEntry(read.getFirst()).hasEstimatedEnd()) {
                     break;
                 }
                 guessedFrom = read.getFirst().logIndex();
@@ -154,7 +154,7 @@ final class StoreBackedLog implements ReplicaLog {
 
     /** Returns true if the log has only lost runs with a guessed end from this index on. */
     boolean isGuessed(long index) {
-        return index > 0 && guessedFrom() > 0 && index >= guessedFrom();
+        return index > 0 && firstEstimatedLostIndex() > 0 && index >= firstEstimatedLostIndex();
     }
 
     private boolean isKnownLost(long index) {
@@ -167,12 +167,12 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public boolean hasEndOf(Entry lostRun) {
-        return logs.hasEndOf(((ReplicatedEntry) lostRun).encoded().run());
+    public boolean hasEntryMatchingEndOf(Entry lostRun) {
+        return logs.hasUncommittedLastEntryOf(((ReplicatedEntry) lostRun).encoded().decodeRange());
     }
 
     @Override
-    public long knownTermAt(long index) {
+    public long cachedTermAt(long index) {
         if (isKnownLost(index)) {
             return UNKNOWN_TERM;
         }
@@ -184,7 +184,7 @@ final class StoreBackedLog implements ReplicaLog {
 
     @Override
     public long termAt(long index) {
-        long known = knownTermAt(index);
+        long known = cachedTermAt(index);
         if (known >= 0 || isKnownLost(index)) {
             return known;
         }
@@ -193,12 +193,12 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public boolean isAtHand(long index) {
+    public boolean isEntryReadyToRead(long index) {
         boolean isAtHand =
                 recent.has(index)
                         || index > end.index()
                         || readFailure != null
-                        || logs.history().isLoaded(partitionId, index);
+                        || logs.catchUpReader().checkOrStartLoad(partitionId, index);
         awaitsHistory |= !isAtHand;
         return isAtHand;
     }
@@ -211,18 +211,18 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public int oldSegmentOf(long index) {
+    public int oldSegmentNumberOf(long index) {
         return recent.has(index) || index > end.index()
                 ? -1
-                : logs.oldSegmentOf(partitionId, index);
+                : logs.estimateOldSegmentNumber(partitionId, index);
     }
 
     @Override
-    public boolean isTermAtHand(long index) {
-        if (knownTermAt(index) >= 0 || isKnownLost(index)) {
+    public boolean isTermReadyToRead(long index) {
+        if (cachedTermAt(index) >= 0 || isKnownLost(index)) {
             return true;
         }
-        if (!isAtHand(index)) {
+        if (!isEntryReadyToRead(index)) {
             return false;
         }
         // Reading caches the term, which then survives the eviction of its segment.
@@ -239,7 +239,7 @@ final class StoreBackedLog implements ReplicaLog {
     @Override
     public List<Entry> entriesFrom(long index, boolean isProbe) {
         List<Entry> entries = withoutErased(batchFrom(index, isProbe));
-        return logs.mayLackVersions(partitionId)
+        return logs.mayLackStreamVersions(partitionId)
                 ? entries.stream()
                         .map(entry -> ((ReplicatedEntry) entry).encoded().withVersionCheck())
                         .<Entry>map(ReplicatedEntry::new)
@@ -256,10 +256,10 @@ final class StoreBackedLog implements ReplicaLog {
         Entry first = entries.getFirst();
         List<Entry> rest = entries.subList(1, entries.size());
         if (first.isLost() && rest.isEmpty()) { // the receiver needs the next entry's term (L3)
-            if (!isAtHand(index + first.span())) {
+            if (!isEntryReadyToRead(index + first.indexCount())) {
                 return List.of();
             }
-            rest = storedFrom(index + first.span(), /* isProbe= */ true);
+            rest = storedFrom(index + first.indexCount(), /* isProbe= */ true);
         }
         return Stream.concat(Stream.of(first), rest.stream().takeWhile(it -> !it.isLost()))
                 .toList();
@@ -269,20 +269,20 @@ final class StoreBackedLog implements ReplicaLog {
         return recent.has(index)
                 ? recent.from(index, MESSAGE_BYTES)
                 : readToSend(index, isProbe ? 0 : MESSAGE_BYTES).stream()
-                        .map(entry -> entry.logIndex() < index ? entry.from(index) : entry)
+                        .map(entry -> entry.logIndex() < index ? entry.suffixFrom(index) : entry)
                         .<Entry>map(ReplicatedEntry::new)
                         .toList();
     }
 
     private List<Entry> withoutErased(List<Entry> entries) {
-        return logs.hasErasures()
+        return logs.hasPendingTombstones()
                 ? entries.stream().<Entry>map(this::withoutErased).toList()
                 : entries;
     }
 
     /** Strips contents that await erasure, so that they are never replicated (rule X2). */
     private ReplicatedEntry withoutErased(Entry entry) {
-        return new ReplicatedEntry(logs.withoutErased(((ReplicatedEntry) entry).encoded()));
+        return new ReplicatedEntry(logs.stripDeletedEvents(((ReplicatedEntry) entry).encoded()));
     }
 
     /**
@@ -318,7 +318,7 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public List<Entry> toSend(List<Entry> entries) {
+    public List<Entry> prepareForSending(List<Entry> entries) {
         return withoutErased(entries);
     }
 
@@ -382,26 +382,26 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public boolean admitsHistory(List<Entry> entries, boolean isUrgent) {
-        if (!isUrgent && store.isMakingRoomForTombstones()) {
+    public boolean hasDiskSpaceForCatchUp(List<Entry> entries, boolean isUrgent) {
+        if (!isUrgent && store.isReclaimingTombstoneMemory()) {
             return false;
         }
         long indexes = 0;
         long lengthBytes = 0;
         for (Entry entry : entries) {
-            indexes += entry.span();
+            indexes += entry.indexCount();
             lengthBytes += entry.lengthBytes();
         }
-        return store.bulkWrites().admitCopy(indexes, lengthBytes, isUrgent);
+        return store.diskSpaceGate().tryAdmitReplicaCopy(indexes, lengthBytes, isUrgent);
     }
 
     @Override
-    public boolean hasRoomToLead() {
-        return logs.hasRoomToLead();
+    public boolean hasDiskSpaceToLead() {
+        return logs.hasDiskSpaceToLead();
     }
 
     @Override
-    public boolean writeStart(long term) {
+    public boolean writeTermStart(long term) {
         return add(FrameKind.TERM_START, term, NOTHING);
     }
 
@@ -411,7 +411,7 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     private boolean add(FrameKind kind, long term, byte[] body) {
-        EncodedEntry entry = logs.add(partitionId, kind, term, body);
+        EncodedEntry entry = logs.appendControlEntry(partitionId, kind, term, body);
         if (entry != null) {
             noteAdded(entry);
         }
@@ -427,7 +427,7 @@ final class StoreBackedLog implements ReplicaLog {
             terms.dropFrom(entry.logIndex());
         }
         terms.note(entry.logIndex(), entry.term());
-        if (entry.kind().isHole()) {
+        if (entry.kind().isGapMarker()) {
             lastGoneIndex = entry.lastLogIndex();
             lossBound = entry.kind() == FrameKind.LOST ? lastGoneIndex : lossBound;
             terms.note(lastGoneIndex, entry.term());
@@ -455,12 +455,12 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public void confirm(long index) {
-        store.confirm(partitionId, index);
+    public void commitUpTo(long index) {
+        store.commit(partitionId, index);
         hasCommitted = true;
-        if (erasuresAdded != logs.erasuresAdded()) {
+        if (erasuresAdded != logs.committedTombstoneCount()) {
             // Cached entries can outlive the tombstone, so erase their contents now.
-            erasuresAdded = logs.erasuresAdded();
+            erasuresAdded = logs.committedTombstoneCount();
             recent.replaceAll(this::withoutErased);
         }
     }
@@ -471,7 +471,7 @@ final class StoreBackedLog implements ReplicaLog {
             conflictIndex = index;
             List<EncodedEntry> read = index == 0 ? List.of() : read(index, /* maxBytes= */ 0);
             long first = read.isEmpty() ? 0 : read.getFirst().firstSequence();
-            long end = isGuessed(index) ? first : store.watermark(partitionId).end();
+            long end = isGuessed(index) ? first : store.watermark(partitionId).endSequence();
             conflict = index == 0 ? null : new Conflict(partitionId, first, end);
         }
         return conflict;
@@ -500,7 +500,7 @@ final class StoreBackedLog implements ReplicaLog {
     /** Returns why this log cannot be used, or null. */
     @Nullable String failure() {
         String failure = store.failure();
-        String corruption = failure == null ? store.damageOf(partitionId) : failure;
+        String corruption = failure == null ? store.corruptionOf(partitionId) : failure;
         return corruption == null ? readFailure : corruption;
     }
 }

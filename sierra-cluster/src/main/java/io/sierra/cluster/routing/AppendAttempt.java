@@ -43,7 +43,7 @@ final class AppendAttempt extends RoutedAppend {
 
     byte[] toBytes() {
         return new AppendForwardingMessage.Append(
-                        series(), step(), number(), append.command(), reportsIdConflictLast())
+                        seriesId(), step(), number(), append.command(), reportsIdConflictLast())
                 .toBytes();
     }
 }

@@ -30,10 +30,13 @@ sealed interface AppendForwardingMessage {
             implements AppendForwardingMessage {
         byte[] toBytes() {
             MessageWriter out = new MessageWriter(ForwardedAppendCodec.lengthBytes(command));
-            out.code(MessageKinds.APPEND).int64(series).number(step).number(number);
+            out.writeTypeCode(MessageKinds.APPEND)
+                    .writeLong(series)
+                    .writeVarLong(step)
+                    .writeVarLong(number);
             ForwardedAppendCodec.write(command, out);
             if (reportsIdConflictLast) {
-                out.code(1);
+                out.writeTypeCode(1);
             }
             return out.toBytes();
         }
@@ -52,16 +55,19 @@ sealed interface AppendForwardingMessage {
             int partitionId, long series, long number, long revealedEnd, AppendResult result) {
         /** Appends this response to a {@link ResponseBatch} whose type byte is written. */
         void write(MessageWriter out) {
-            out.number(partitionId).int64(series).number(number).number(revealedEnd);
+            out.writeVarLong(partitionId)
+                    .writeLong(series)
+                    .writeVarLong(number)
+                    .writeVarLong(revealedEnd);
             AppendResultCodec.write(result, out);
         }
 
         private static Response read(MessageReader in) {
             return new Response(
-                    in.smallNumber(),
-                    in.int64(),
-                    in.number(),
-                    in.number(),
+                    in.readVarInt(),
+                    in.readLong(),
+                    in.readVarLong(),
+                    in.readVarLong(),
                     AppendResultCodec.read(in));
         }
     }
@@ -70,17 +76,17 @@ sealed interface AppendForwardingMessage {
     static AppendForwardingMessage read(byte[] message) {
         MessageReader in = new MessageReader(message);
         try {
-            int code = in.code();
+            int code = in.readTypeCode();
             return switch (code) {
                 case MessageKinds.APPEND ->
                         new Append(
-                                in.int64(),
-                                in.number(),
-                                in.number(),
+                                in.readLong(),
+                                in.readVarLong(),
+                                in.readVarLong(),
                                 ForwardedAppendCodec.read(in),
-                                in.hasMore() && in.code() == 1);
+                                in.hasMore() && in.readTypeCode() == 1);
                 case MessageKinds.APPEND_ANSWERS -> new ResponseBatch(readAnswers(in));
-                default -> throw MessageReader.unknown("message", code);
+                default -> throw MessageReader.unknownCodeError("message", code);
             };
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("the message is truncated", e);

@@ -37,7 +37,7 @@ final class AppendOrderGuard {
 
     /** Classifies an arriving append, and advances the expected step if it is {@code NEXT}. */
     synchronized Arrival arrive(int partitionId, long seriesOfAppend, long step) {
-        long ahead = seriesOfAppend - series[partitionId].number();
+        long ahead = seriesOfAppend - series[partitionId].seriesId();
         boolean isNewSeries = ahead > 0 || ahead <= -MAX_LATE_SERIES;
         long next = isNewSeries ? 0 : nextSteps[partitionId];
         if (step < next || (ahead != 0 && !isNewSeries)) {
@@ -55,7 +55,7 @@ final class AppendOrderGuard {
 
     /** Returns the current series if it has the given number, and otherwise an ended series. */
     synchronized OrderedAppendSeries seriesOf(int partitionId, long number) {
-        if (series[partitionId].number() == number) {
+        if (series[partitionId].seriesId() == number) {
             return series[partitionId];
         }
         OrderedAppendSeries ended = new OrderedAppendSeries(number);

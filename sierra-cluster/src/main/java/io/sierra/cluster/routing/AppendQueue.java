@@ -134,7 +134,7 @@ final class AppendQueue {
     }
 
     private void beginSeries() {
-        series = new OrderedAppendSeries(series.number() + 1);
+        series = new OrderedAppendSeries(series.seriesId() + 1);
         nextStep = 0;
         nextNumber = appends.first();
         isLeaderProven = false;
@@ -150,10 +150,10 @@ final class AppendQueue {
             long seriesOfAttempt, long number, RetryDecision decision) {
         PendingClientAppend append = appends.get(number);
         AppendAttempt last = append == null ? null : append.lastAttempt();
-        if (append == null || last == null || last.series() != seriesOfAttempt) {
+        if (append == null || last == null || last.seriesId() != seriesOfAttempt) {
             return null; // stale or duplicate response
         }
-        boolean isCurrent = seriesOfAttempt == series.number();
+        boolean isCurrent = seriesOfAttempt == series.seriesId();
         if (append.isSettledBy(decision)) {
             appends.remove(append);
             isLeaderProven |= isCurrent && decision == RetryDecision.DECIDED;
@@ -197,7 +197,7 @@ final class AppendQueue {
         AppendAttempt last = append.lastAttempt();
         return leader != ownNode
                 && last != null
-                && last.series() == series.number()
+                && last.seriesId() == series.seriesId()
                 && nowNanos - last.startNanos() >= RESPONSE_TIMEOUT_NANOS;
     }
 

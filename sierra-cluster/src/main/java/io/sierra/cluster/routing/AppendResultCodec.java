@@ -12,51 +12,54 @@ import java.util.List;
  */
 final class AppendResultCodec {
     private static final int APPENDED = 1;
-    private static final int REFUSED = 2;
+    private static final int REJECTED = 2;
 
     private AppendResultCodec() {}
 
     static void write(AppendResult result, MessageWriter out) {
         switch (result) {
             case AppendResult.Appended appended ->
-                    out.code(APPENDED)
-                            .partitionKey(appended.partitionKey())
-                            .number(appended.partitionId())
-                            .number(appended.firstPartitionSequence())
-                            .list(appended.events(), event -> write(event, out));
+                    out.writeTypeCode(APPENDED)
+                            .writePartitionKey(appended.partitionKey())
+                            .writeVarLong(appended.partitionId())
+                            .writeVarLong(appended.firstPartitionSequence())
+                            .writeList(appended.events(), event -> write(event, out));
             case AppendResult.Refused(Failure failure) -> {
-                out.code(REFUSED);
+                out.writeTypeCode(REJECTED);
                 FailureCodec.write(failure, out);
             }
         }
     }
 
     static AppendResult read(MessageReader in) {
-        int code = in.code();
+        int code = in.readTypeCode();
         return switch (code) {
             case APPENDED -> readAppended(in);
-            case REFUSED -> new AppendResult.Refused(FailureCodec.read(in));
-            default -> throw MessageReader.unknown("result", code);
+            case REJECTED -> new AppendResult.Refused(FailureCodec.read(in));
+            default -> throw MessageReader.unknownCodeError("result", code);
         };
     }
 
     private static AppendResult.Appended readAppended(MessageReader in) {
-        PartitionKey key = in.partitionKey();
-        int partitionId = in.smallNumber();
-        long firstSequence = in.number();
-        List<AppendedEvent> events = in.list(() -> readEvent(in));
+        PartitionKey key = in.readPartitionKey();
+        int partitionId = in.readVarInt();
+        long firstSequence = in.readVarLong();
+        List<AppendedEvent> events = in.readList(() -> readEvent(in));
         return new AppendResult.Appended(key, partitionId, firstSequence, events);
     }
 
     private static AppendedEvent readEvent(MessageReader in) {
         return new AppendedEvent(
-                in.eventId(), in.streamId(), in.number(), /* timestampMillis= */ in.int64());
+                in.readEventId(),
+                in.readStreamId(),
+                in.readVarLong(),
+                /* timestampMillis= */ in.readLong());
     }
 
     private static void write(AppendedEvent event, MessageWriter out) {
-        out.eventId(event.id())
-                .streamId(event.streamId())
-                .number(event.streamVersion())
-                .int64(event.timestampMillis());
+        out.writeEventId(event.id())
+                .writeStreamId(event.streamId())
+                .writeVarLong(event.streamVersion())
+                .writeLong(event.timestampMillis());
     }
 }

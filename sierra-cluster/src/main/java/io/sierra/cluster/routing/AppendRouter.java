@@ -96,7 +96,7 @@ public final class AppendRouter implements AutoCloseable {
     /** Receives the results of local attempts on behalf of a client's sink. */
     private record AttemptSink(AppendRouter router, AppendSink clients) implements AppendSink {
         @Override
-        public void completed(AppendRequest request, AppendResult result) {
+        public void onCompleted(AppendRequest request, AppendResult result) {
             router.onLocalResult((AppendAttempt) request, result, RetryDecision.of(result));
         }
 
@@ -153,7 +153,7 @@ public final class AppendRouter implements AutoCloseable {
         }
         Failure rejection = trySend(attempt);
         if (rejection != null) {
-            attempt.sink().completed(attempt, new Refused(rejection));
+            attempt.sink().onCompleted(attempt, new Refused(rejection));
             attempt.sink().flush();
         }
     }
@@ -169,7 +169,7 @@ public final class AppendRouter implements AutoCloseable {
 
     private void onLocalResult(AppendAttempt attempt, AppendResult result, RetryDecision decision) {
         AppendQueue queue = queues.get(attempt.partitionId());
-        PendingClientAppend append = queue.onResult(attempt.series(), attempt.number(), decision);
+        PendingClientAppend append = queue.onResult(attempt.seriesId(), attempt.number(), decision);
         if (append != null) {
             append.answer(result);
             sendAttempts(queue); // later appends may have waited for this result
@@ -246,7 +246,7 @@ public final class AppendRouter implements AutoCloseable {
     }
 
     /** Handles a node that appears to be down. */
-    public void onGone(int node) {
+    public void onNodeDown(int node) {
         queues.forEach(queue -> queue.onGone(node));
         needTicks();
     }

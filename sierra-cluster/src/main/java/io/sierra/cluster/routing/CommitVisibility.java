@@ -6,7 +6,7 @@ package io.sierra.cluster.routing;
  */
 public interface CommitVisibility {
     /** Returns the exclusive end of the sequences that this node knows to be committed. */
-    long confirmedEnd(int partitionId);
+    long committedEnd(int partitionId);
 
     /**
      * Runs {@code then} once, when local readers see the partition up to the exclusive {@code

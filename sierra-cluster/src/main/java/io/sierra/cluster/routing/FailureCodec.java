@@ -39,84 +39,92 @@ final class FailureCodec {
 
     static void write(Failure failure, MessageWriter out) {
         switch (failure) {
-            case InvalidArgument(var problem) -> out.code(1).text(problem);
+            case InvalidArgument(var problem) -> out.writeTypeCode(1).writeString(problem);
             case WrongExpectedVersion(var stream, var key, var expected, var actual) ->
-                    out.code(2)
-                            .streamId(stream)
-                            .partitionKey(key)
-                            .expectedVersion(expected)
-                            .int64(actual.streamVersion());
+                    out.writeTypeCode(2)
+                            .writeStreamId(stream)
+                            .writePartitionKey(key)
+                            .writeExpectedVersion(expected)
+                            .writeLong(actual.streamVersion());
             case EventIdConflict(var id, var stream, var version) ->
-                    out.code(3).eventId(id).streamId(stream).number(version);
+                    out.writeTypeCode(3)
+                            .writeEventId(id)
+                            .writeStreamId(stream)
+                            .writeVarLong(version);
             case PartitionKeyConflict(var expected, var actual) ->
-                    out.code(4).partitionKey(expected).partitionKey(actual);
-            case TransactionTooLarge(var length, var max) -> out.code(5).number(length).number(max);
-            case DiskFull(var usable) -> out.code(6).number(usable);
+                    out.writeTypeCode(4).writePartitionKey(expected).writePartitionKey(actual);
+            case TransactionTooLarge(var length, var max) ->
+                    out.writeTypeCode(5).writeVarLong(length).writeVarLong(max);
+            case DiskFull(var usable) -> out.writeTypeCode(6).writeVarLong(usable);
             case AllocationFailed(var bucket, var reason) ->
-                    out.code(7).number(bucket).text(reason);
-            case IndexingFailed(var bucket, var reason) -> out.code(8).number(bucket).text(reason);
-            case MemoryFull(var needed, var limit) -> out.code(9).number(needed).number(limit);
-            case MailboxFull(var bucket) -> out.code(10).number(bucket);
+                    out.writeTypeCode(7).writeVarLong(bucket).writeString(reason);
+            case IndexingFailed(var bucket, var reason) ->
+                    out.writeTypeCode(8).writeVarLong(bucket).writeString(reason);
+            case MemoryFull(var needed, var limit) ->
+                    out.writeTypeCode(9).writeVarLong(needed).writeVarLong(limit);
+            case MailboxFull(var bucket) -> out.writeTypeCode(10).writeVarLong(bucket);
             case NoSuchPartition(var partition, var count) ->
-                    out.code(11).number(partition).number(count);
+                    out.writeTypeCode(11).writeVarLong(partition).writeVarLong(count);
             case PartitionFailed(var partition, var reason) ->
-                    out.code(12).number(partition).text(reason);
+                    out.writeTypeCode(12).writeVarLong(partition).writeString(reason);
             case PartitionLoading(var bucket, var percent) ->
-                    out.code(13).number(bucket).number(percent);
-            case WriteFailed(var bucket, var reason) -> out.code(14).number(bucket).text(reason);
-            case WriteDelayed(var bucket) -> out.code(15).number(bucket);
-            case NoLeader(var partition) -> out.code(16).number(partition);
-            case OutcomeUnknown(var partition) -> out.code(17).number(partition);
-            case ReadFailed(var reason) -> out.code(18).text(reason);
-            case NoSuchSubscription() -> out.code(19);
-            case TooManySubscriptions(var max) -> out.code(20).number(max);
-            case ShuttingDown() -> out.code(21);
-            case PartitionUnreachable(var partition) -> out.code(22).number(partition);
+                    out.writeTypeCode(13).writeVarLong(bucket).writeVarLong(percent);
+            case WriteFailed(var bucket, var reason) ->
+                    out.writeTypeCode(14).writeVarLong(bucket).writeString(reason);
+            case WriteDelayed(var bucket) -> out.writeTypeCode(15).writeVarLong(bucket);
+            case NoLeader(var partition) -> out.writeTypeCode(16).writeVarLong(partition);
+            case OutcomeUnknown(var partition) -> out.writeTypeCode(17).writeVarLong(partition);
+            case ReadFailed(var reason) -> out.writeTypeCode(18).writeString(reason);
+            case NoSuchSubscription() -> out.writeTypeCode(19);
+            case TooManySubscriptions(var max) -> out.writeTypeCode(20).writeVarLong(max);
+            case ShuttingDown() -> out.writeTypeCode(21);
+            case PartitionUnreachable(var partition) ->
+                    out.writeTypeCode(22).writeVarLong(partition);
             case ListIncomplete(var bucket, var segments) ->
-                    out.code(23).number(bucket).number(segments);
-            case NoMajority() -> out.code(24);
-            case UnconfirmedUsers() -> out.code(25);
-            case AwaitingReplicas(var partition) -> out.code(26).number(partition);
-            case Sealed() -> out.code(27);
+                    out.writeTypeCode(23).writeVarLong(bucket).writeVarLong(segments);
+            case NoMajority() -> out.writeTypeCode(24);
+            case UnconfirmedUsers() -> out.writeTypeCode(25);
+            case AwaitingReplicas(var partition) -> out.writeTypeCode(26).writeVarLong(partition);
+            case Sealed() -> out.writeTypeCode(27);
         }
     }
 
     static Failure read(MessageReader in) {
-        int code = in.code();
+        int code = in.readTypeCode();
         return switch (code) {
-            case 1 -> new InvalidArgument(in.text());
+            case 1 -> new InvalidArgument(in.readString());
             case 2 ->
                     new WrongExpectedVersion(
-                            in.streamId(),
-                            in.partitionKey(),
-                            in.expectedVersion(),
-                            new CurrentVersion(in.int64()));
-            case 3 -> new EventIdConflict(in.eventId(), in.streamId(), in.number());
-            case 4 -> new PartitionKeyConflict(in.partitionKey(), in.partitionKey());
-            case 5 -> new TransactionTooLarge(in.number(), in.number());
-            case 6 -> new DiskFull(in.number());
-            case 7 -> new AllocationFailed(in.smallNumber(), in.text());
-            case 8 -> new IndexingFailed(in.smallNumber(), in.text());
-            case 9 -> new MemoryFull(in.number(), in.number());
-            case 10 -> new MailboxFull(in.smallNumber());
-            case 11 -> new NoSuchPartition(in.smallNumber(), in.smallNumber());
-            case 12 -> new PartitionFailed(in.smallNumber(), in.text());
-            case 13 -> new PartitionLoading(in.smallNumber(), in.smallNumber());
-            case 14 -> new WriteFailed(in.smallNumber(), in.text());
-            case 15 -> new WriteDelayed(in.smallNumber());
-            case 16 -> new NoLeader(in.smallNumber());
-            case 17 -> new OutcomeUnknown(in.smallNumber());
-            case 18 -> new ReadFailed(in.text());
+                            in.readStreamId(),
+                            in.readPartitionKey(),
+                            in.readExpectedVersion(),
+                            new CurrentVersion(in.readLong()));
+            case 3 -> new EventIdConflict(in.readEventId(), in.readStreamId(), in.readVarLong());
+            case 4 -> new PartitionKeyConflict(in.readPartitionKey(), in.readPartitionKey());
+            case 5 -> new TransactionTooLarge(in.readVarLong(), in.readVarLong());
+            case 6 -> new DiskFull(in.readVarLong());
+            case 7 -> new AllocationFailed(in.readVarInt(), in.readString());
+            case 8 -> new IndexingFailed(in.readVarInt(), in.readString());
+            case 9 -> new MemoryFull(in.readVarLong(), in.readVarLong());
+            case 10 -> new MailboxFull(in.readVarInt());
+            case 11 -> new NoSuchPartition(in.readVarInt(), in.readVarInt());
+            case 12 -> new PartitionFailed(in.readVarInt(), in.readString());
+            case 13 -> new PartitionLoading(in.readVarInt(), in.readVarInt());
+            case 14 -> new WriteFailed(in.readVarInt(), in.readString());
+            case 15 -> new WriteDelayed(in.readVarInt());
+            case 16 -> new NoLeader(in.readVarInt());
+            case 17 -> new OutcomeUnknown(in.readVarInt());
+            case 18 -> new ReadFailed(in.readString());
             case 19 -> new NoSuchSubscription();
-            case 20 -> new TooManySubscriptions(in.smallNumber());
+            case 20 -> new TooManySubscriptions(in.readVarInt());
             case 21 -> new ShuttingDown();
-            case 22 -> new PartitionUnreachable(in.smallNumber());
-            case 23 -> new ListIncomplete(in.smallNumber(), in.smallNumber());
+            case 22 -> new PartitionUnreachable(in.readVarInt());
+            case 23 -> new ListIncomplete(in.readVarInt(), in.readVarInt());
             case 24 -> new NoMajority();
             case 25 -> new UnconfirmedUsers();
-            case 26 -> new AwaitingReplicas(in.smallNumber());
+            case 26 -> new AwaitingReplicas(in.readVarInt());
             case 27 -> new Sealed();
-            default -> throw MessageReader.unknown("failure", code);
+            default -> throw MessageReader.unknownCodeError("failure", code);
         };
     }
 }

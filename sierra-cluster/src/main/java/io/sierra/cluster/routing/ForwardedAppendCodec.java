@@ -35,72 +35,73 @@ final class ForwardedAppendCodec {
     static void write(Command.Write command, MessageWriter out) {
         switch (command) {
             case Command.Append(PartitionKey key, NewEvent event) -> {
-                out.code(APPEND).partitionKey(key);
+                out.writeTypeCode(APPEND).writePartitionKey(key);
                 write(event, out);
             }
             case Command.AppendMany(
                             PartitionKey key,
                             List<NewEvent> events,
                             List<StreamCheck> checks) -> {
-                out.code(checks.isEmpty() ? APPEND_MANY : APPEND_CHECKED).partitionKey(key);
+                out.writeTypeCode(checks.isEmpty() ? APPEND_MANY : APPEND_CHECKED)
+                        .writePartitionKey(key);
                 if (!checks.isEmpty()) {
-                    out.list(checks, check -> write(check, out));
+                    out.writeList(checks, check -> write(check, out));
                 }
-                out.list(events, event -> write(event, out));
+                out.writeList(events, event -> write(event, out));
             }
         }
     }
 
     static Command.Write read(MessageReader in) {
-        int code = in.code();
+        int code = in.readTypeCode();
         return switch (code) {
-            case APPEND -> new Command.Append(in.partitionKey(), readEvent(in));
-            case APPEND_MANY -> new Command.AppendMany(in.partitionKey(), readEvents(in));
+            case APPEND -> new Command.Append(in.readPartitionKey(), readEvent(in));
+            case APPEND_MANY -> new Command.AppendMany(in.readPartitionKey(), readEvents(in));
             case APPEND_CHECKED -> {
-                PartitionKey key = in.partitionKey();
+                PartitionKey key = in.readPartitionKey();
                 List<StreamCheck> checks = readChecks(in);
                 yield new Command.AppendMany(key, readEvents(in), checks);
             }
-            default -> throw MessageReader.unknown("append", code);
+            default -> throw MessageReader.unknownCodeError("append", code);
         };
     }
 
     private static void write(StreamCheck check, MessageWriter out) {
-        out.streamId(check.streamId())
-                .expectedVersion(check.expectedVersion())
-                .number(check.eventsBefore());
+        out.writeStreamId(check.streamId())
+                .writeExpectedVersion(check.expectedVersion())
+                .writeVarLong(check.eventsBefore());
     }
 
     private static List<StreamCheck> readChecks(MessageReader in) {
-        return in.list(
-                () -> new StreamCheck(in.streamId(), in.expectedVersion(), in.smallNumber()));
+        return in.readList(() ->
+                new StreamCheck(in.readStreamId(), in.readExpectedVersion(), in.readVarInt()));
     }
 
     private static List<NewEvent> readEvents(MessageReader in) {
-        return in.list(() -> readEvent(in));
+        return in.readList(() -> readEvent(in));
     }
 
     private static void write(NewEvent event, MessageWriter out) {
-        out.streamId(event.streamId()).bytes(event.name());
+        out.writeStreamId(event.streamId()).writeBytes(event.name());
         if (event.id() == null) {
-            out.code(WITHOUT_ID);
+            out.writeTypeCode(WITHOUT_ID);
         } else {
-            out.code(WITH_ID).eventId(event.id());
+            out.writeTypeCode(WITH_ID).writeEventId(event.id());
         }
-        out.expectedVersion(event.expectedVersion())
-                .int64(event.timestampMillis())
-                .bytes(event.payload())
-                .bytes(event.metadata());
+        out.writeExpectedVersion(event.expectedVersion())
+                .writeLong(event.timestampMillis())
+                .writeBytes(event.payload())
+                .writeBytes(event.metadata());
     }
 
     private static NewEvent readEvent(MessageReader in) {
         return new NewEvent(
-                in.streamId(),
-                in.bytes(),
-                in.code() == WITHOUT_ID ? null : in.eventId(),
-                in.expectedVersion(),
-                in.int64(),
-                in.bytes(),
-                in.bytes());
+                in.readStreamId(),
+                in.readBytes(),
+                in.readTypeCode() == WITHOUT_ID ? null : in.readEventId(),
+                in.readExpectedVersion(),
+                in.readLong(),
+                in.readBytes(),
+                in.readBytes());
     }
 }

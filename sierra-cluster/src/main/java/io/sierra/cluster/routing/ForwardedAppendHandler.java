@@ -76,13 +76,13 @@ final class ForwardedAppendHandler implements AppendSink {
                     case PAST -> null; // a duplicate: the original gets the response
                 };
         if (rejection != null) {
-            completed(request, new Refused(rejection));
+            onCompleted(request, new Refused(rejection));
             flush();
         }
     }
 
     @Override
-    public void completed(AppendRequest request, AppendResult result) {
+    public void onCompleted(AppendRequest request, AppendResult result) {
         ForwardedAppend append = (ForwardedAppend) request;
         int partitionId = append.partitionId;
         AppendResult response =
@@ -95,7 +95,7 @@ final class ForwardedAppendHandler implements AppendSink {
         long revealedEnd = revealedEnd(partitionId, response);
         if (add(
                 new AppendForwardingMessage.Response(
-                        partitionId, append.series(), append.number, revealedEnd, response))) {
+                        partitionId, append.seriesId(), append.number, revealedEnd, response))) {
             flush();
         }
     }
@@ -107,7 +107,7 @@ final class ForwardedAppendHandler implements AppendSink {
             case Refused(Failure.WrongExpectedVersion _),
                     Refused(Failure.EventIdConflict _),
                     Refused(Failure.PartitionKeyConflict _) ->
-                    visibility.confirmedEnd(partitionId);
+                    visibility.committedEnd(partitionId);
             case Refused _ -> 0;
         };
     }
@@ -116,7 +116,7 @@ final class ForwardedAppendHandler implements AppendSink {
     private synchronized boolean add(AppendForwardingMessage.Response answer) {
         MessageWriter out = answers;
         if (out == null) {
-            out = new MessageWriter(EXPECTED_BYTES).code(MessageKinds.APPEND_ANSWERS);
+            out = new MessageWriter(EXPECTED_BYTES).writeTypeCode(MessageKinds.APPEND_ANSWERS);
             answers = out;
         }
         answer.write(out);

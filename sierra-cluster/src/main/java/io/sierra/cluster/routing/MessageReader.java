@@ -32,15 +32,15 @@ public final class MessageReader {
         return buffer.hasRemaining();
     }
 
-    public int code() {
+    public int readTypeCode() {
         return Byte.toUnsignedInt(buffer.get());
     }
 
-    public long int64() {
+    public long readLong() {
         return buffer.getLong();
     }
 
-    public long number() {
+    public long readVarLong() {
         long value = 0;
         for (int shift = 0; shift < Long.SIZE; shift += 7) {
             byte next = buffer.get();
@@ -53,13 +53,13 @@ public final class MessageReader {
     }
 
     /** Reads a variable-length number that was written from an {@code int}. */
-    public int smallNumber() {
-        return (int) number();
+    public int readVarInt() {
+        return (int) readVarLong();
     }
 
     /** Reads an item count, validating that at least that many bytes remain. */
-    public int count() {
-        long count = number();
+    public int readCount() {
+        long count = readVarLong();
         if (count < 0 || count > buffer.remaining()) {
             throw new IllegalArgumentException(
                     "malformed message: the declared length is %d, but only %d bytes follow"
@@ -69,8 +69,8 @@ public final class MessageReader {
     }
 
     /** Reads an item count, and then that many items. */
-    public <T> List<T> list(Supplier<T> reader) {
-        int count = count();
+    public <T> List<T> readList(Supplier<T> reader) {
+        int count = readCount();
         List<T> items =
                 new ArrayList<>(); // grows as items are decoded, since the count may be corrupt
         for (int i = 0; i < count; i++) {
@@ -79,46 +79,46 @@ public final class MessageReader {
         return items;
     }
 
-    public byte[] bytes() {
-        byte[] bytes = new byte[count()];
+    public byte[] readBytes() {
+        byte[] bytes = new byte[readCount()];
         buffer.get(bytes);
         return bytes;
     }
 
     /** Returns the unread bytes without copying them. */
-    public ByteBuffer rest() {
+    public ByteBuffer remainingBytes() {
         return buffer.slice().order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    public String text() {
-        return new String(bytes(), StandardCharsets.UTF_8);
+    public String readString() {
+        return new String(readBytes(), StandardCharsets.UTF_8);
     }
 
-    public EventId eventId() {
-        return new EventId(int64(), int64());
+    public EventId readEventId() {
+        return new EventId(readLong(), readLong());
     }
 
-    public PartitionKey partitionKey() {
-        return new PartitionKey(int64(), int64());
+    public PartitionKey readPartitionKey() {
+        return new PartitionKey(readLong(), readLong());
     }
 
-    public StreamId streamId() {
-        return StreamId.ofUtf8(bytes());
+    public StreamId readStreamId() {
+        return StreamId.ofUtf8(readBytes());
     }
 
-    public ExpectedVersion expectedVersion() {
-        int code = code();
+    public ExpectedVersion readExpectedVersion() {
+        int code = readTypeCode();
         return switch (code) {
             case MessageWriter.ANY -> new ExpectedVersion.Any();
             case MessageWriter.EXISTS -> new ExpectedVersion.Exists();
             case MessageWriter.EMPTY -> new ExpectedVersion.Empty();
-            case MessageWriter.EXACTLY -> new ExpectedVersion.Exactly(number());
-            default -> throw unknown("expected version", code);
+            case MessageWriter.EXACTLY -> new ExpectedVersion.Exactly(readVarLong());
+            default -> throw unknownCodeError("expected version", code);
         };
     }
 
     /** Returns the exception for an unknown type code, which may come from a newer release. */
-    public static IllegalArgumentException unknown(String what, int code) {
+    public static IllegalArgumentException unknownCodeError(String what, int code) {
         return new IllegalArgumentException("there is no " + what + " of code " + code);
     }
 }

@@ -46,19 +46,19 @@ public final class MessageWriter {
     }
 
     /** Writes a one-byte type code. */
-    public MessageWriter code(int code) {
-        room(Byte.BYTES).put((byte) code);
+    public MessageWriter writeTypeCode(int code) {
+        ensureCapacity(Byte.BYTES).put((byte) code);
         return this;
     }
 
-    public MessageWriter int64(long value) {
-        room(Long.BYTES).putLong(value);
+    public MessageWriter writeLong(long value) {
+        ensureCapacity(Long.BYTES).putLong(value);
         return this;
     }
 
     /** Writes a varint. Any value is allowed, but negative values take ten bytes. */
-    public MessageWriter number(long value) {
-        ByteBuffer out = room(MAX_NUMBER_BYTES);
+    public MessageWriter writeVarLong(long value) {
+        ByteBuffer out = ensureCapacity(MAX_NUMBER_BYTES);
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
             out.put((byte) (rest | 0x80));
@@ -68,45 +68,46 @@ public final class MessageWriter {
         return this;
     }
 
-    public MessageWriter bytes(byte[] bytes) {
-        number(bytes.length);
-        room(bytes.length).put(bytes);
+    public MessageWriter writeBytes(byte[] bytes) {
+        writeVarLong(bytes.length);
+        ensureCapacity(bytes.length).put(bytes);
         return this;
     }
 
     /** Writes an item count, and then each item. */
-    public <T> void list(Collection<T> items, Consumer<T> writer) {
-        number(items.size());
+    public <T> void writeList(Collection<T> items, Consumer<T> writer) {
+        writeVarLong(items.size());
         items.forEach(writer);
     }
 
-    public MessageWriter text(String text) {
-        return bytes(text.getBytes(StandardCharsets.UTF_8));
+    public MessageWriter writeString(String text) {
+        return writeBytes(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    public MessageWriter eventId(EventId id) {
-        return int64(id.mostSignificantBits()).int64(id.leastSignificantBits());
+    public MessageWriter writeEventId(EventId id) {
+        return writeLong(id.mostSignificantBits()).writeLong(id.leastSignificantBits());
     }
 
-    public MessageWriter partitionKey(PartitionKey key) {
-        return int64(key.mostSignificantBits()).int64(key.leastSignificantBits());
+    public MessageWriter writePartitionKey(PartitionKey key) {
+        return writeLong(key.mostSignificantBits()).writeLong(key.leastSignificantBits());
     }
 
-    public MessageWriter streamId(StreamId id) {
-        return bytes(id.utf8());
+    public MessageWriter writeStreamId(StreamId id) {
+        return writeBytes(id.utf8());
     }
 
-    public MessageWriter expectedVersion(ExpectedVersion expected) {
+    public MessageWriter writeExpectedVersion(ExpectedVersion expected) {
         return switch (expected) {
-            case ExpectedVersion.Any _ -> code(ANY);
-            case ExpectedVersion.Exists _ -> code(EXISTS);
-            case ExpectedVersion.Empty _ -> code(EMPTY);
-            case ExpectedVersion.Exactly(long version) -> code(EXACTLY).number(version);
+            case ExpectedVersion.Any _ -> writeTypeCode(ANY);
+            case ExpectedVersion.Exists _ -> writeTypeCode(EXISTS);
+            case ExpectedVersion.Empty _ -> writeTypeCode(EMPTY);
+            case ExpectedVersion.Exactly(long version) ->
+                    writeTypeCode(EXACTLY).writeVarLong(version);
         };
     }
 
     /** Returns the buffer with at least {@code lengthBytes} free, for the caller to write to. */
-    public ByteBuffer room(int lengthBytes) {
+    public ByteBuffer ensureCapacity(int lengthBytes) {
         if (buffer.remaining() < lengthBytes) {
             int needed = Math.addExact(buffer.position(), lengthBytes);
             int doubled = (int) Math.min(2L * buffer.capacity(), Integer.MAX_VALUE - 8);

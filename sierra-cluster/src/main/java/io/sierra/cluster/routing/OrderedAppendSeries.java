@@ -19,7 +19,7 @@ public final class OrderedAppendSeries {
     }
 
     /** Returns the number by which messages refer to this series. */
-    public long number() {
+    public long seriesId() {
         return number;
     }
 

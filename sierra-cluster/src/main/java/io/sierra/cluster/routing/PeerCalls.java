@@ -57,7 +57,7 @@ public final class PeerCalls<R> implements AutoCloseable {
     }
 
     /** Fails the calls in flight to a node. */
-    public void onGone(int node) {
+    public void onNodeDown(int node) {
         inFlight.values().stream()
                 .filter(call -> call.node == node)
                 .forEach(call -> call.fail("has disconnected"));

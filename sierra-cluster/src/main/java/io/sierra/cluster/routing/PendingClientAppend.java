@@ -95,7 +95,7 @@ final class PendingClientAppend {
 
     /** Passes the result to the client's sink without flushing. Call only once. */
     void answer(AppendResult result) {
-        request.sink().completed(request, result);
+        request.sink().onCompleted(request, result);
     }
 
     void answerNow(AppendResult result) {

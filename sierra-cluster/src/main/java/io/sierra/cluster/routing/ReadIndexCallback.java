@@ -17,5 +17,5 @@ public interface ReadIndexCallback {
      *     request; local readers can see up to this end
      * @param failure why the end could not be determined; null on success
      */
-    void found(long end, @Nullable Failure failure);
+    void onResult(long end, @Nullable Failure failure);
 }

@@ -24,13 +24,13 @@ public abstract class RoutedAppend extends AppendRequest {
      * Returns true if an earlier append of the request's series may be sent again. The leader must
      * not validate such a request, which would overtake the earlier append (rule C7).
      */
-    public static boolean followsRetry(AppendRequest request) {
+    public static boolean isBehindPendingRetry(AppendRequest request) {
         return request instanceof RoutedAppend routed && routed.series.hasEndedBefore(routed.step);
     }
 
     /** Returns the number of this append's series. */
-    public final long series() {
-        return series.number();
+    public final long seriesId() {
+        return series.seriesId();
     }
 
     protected final long step() {

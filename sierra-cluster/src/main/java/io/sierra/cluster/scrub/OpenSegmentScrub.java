@@ -50,11 +50,11 @@ final class OpenSegmentScrub {
         }
         int number = open.openSegment().number();
         if (findings.stream()
-                .noneMatch(finding -> SegmentId.numberInText(finding.file()) == number)) {
+                .noneMatch(finding -> SegmentId.findSegmentNumberIn(finding.file()) == number)) {
             return false;
         }
         BucketStore store = open.store();
-        store.endSegmentSoon(number);
+        store.requestSegmentRoll(number);
         for (long polls = SEAL_TIMEOUT.dividedBy(POLL_INTERVAL); polls > 0; polls--) {
             if (open.openSegment().number() > number) {
                 return true;
@@ -68,6 +68,6 @@ final class OpenSegmentScrub {
     }
 
     private static boolean hasUnknownEnd(HealableBucket bucket) {
-        return bucket.partitionIds().stream().anyMatch(bucket::hasUnknownEnd);
+        return bucket.partitionIds().stream().anyMatch(bucket::hasUnknownLogEnd);
     }
 }

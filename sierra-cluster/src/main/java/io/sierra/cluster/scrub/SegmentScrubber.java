@@ -92,17 +92,17 @@ public final class SegmentScrubber {
     }
 
     /** Queues an immediate check of a frame that was reported as corrupt. Thread-safe. */
-    public void onDamagedFrame(int bucketId, long frameLocation) {
+    public void onCorruptFrame(int bucketId, long frameLocation) {
         SuspectFrame suspect = new SuspectFrame(bucketId, frameLocation);
         if (isReplica) {
-            store.healer().suspect(bucketId, FrameLocation.segmentNumber(frameLocation));
+            store.healer().scheduleCheck(bucketId, FrameLocation.segmentNumber(frameLocation));
         } else if (suspects.size() < MAX_SUSPECTS && suspects.add(suspect)) {
             waiting.add(suspect);
         }
     }
 
     /** Counts corruption that the healer has confirmed. Thread-safe. */
-    public void onConfirmed(String problem) {
+    public void onCorruptionConfirmed(String problem) {
         confirmed.add(problem);
         waiting.add(SuspectFrame.WAKE_UP);
     }
@@ -209,7 +209,7 @@ public final class SegmentScrubber {
     private void checkTwice(StoreFiles files, Bucket bucket, boolean isThrottled, Scrub scrub)
             throws IOException {
         Bucket.State before = bucket.state();
-        BooleanSupplier isSwapped = () -> bucket.isSwappedSince(before);
+        BooleanSupplier isSwapped = () -> bucket.wasReopenedSince(before);
         List<StoreCheckFinding> first =
                 checkOnce(files, new FindingCollector(isThrottled, isSwapped), scrub);
         if (first.isEmpty()) {
@@ -236,10 +236,10 @@ public final class SegmentScrubber {
 
     /** A checkpoint that does not continue a log shows a loss in the previous segment. */
     private void reportToHealer(int bucketId, StoreCheckFinding finding) {
-        int segment = SegmentId.numberInText(finding.file());
-        store.healer().suspect(bucketId, segment);
+        int segment = SegmentId.findSegmentNumberIn(finding.file());
+        store.healer().scheduleCheck(bucketId, segment);
         if (finding.fileOffset() == SegmentHeader.LENGTH_BYTES) {
-            store.healer().suspect(bucketId, segment - 1);
+            store.healer().scheduleCheck(bucketId, segment - 1);
         }
     }
 
@@ -270,7 +270,7 @@ public final class SegmentScrubber {
             LOG.error("scrub found corruption: {}; lost: {}", finding.problem(), finding.losses());
         }
         for (Loss loss : finding.losses()) {
-            store.reportDamage(loss.partitionId(), finding.problem());
+            store.reportCorruption(loss.partitionId(), finding.problem());
         }
     }
 
@@ -298,7 +298,7 @@ public final class SegmentScrubber {
         }
 
         @Override
-        public void read(long lengthBytes) {
+        public void onBytesRead(long lengthBytes) {
             if (isThrottled) {
                 status = status.withBytesRead(lengthBytes);
                 idle(lengthBytes * NANOS_PER_SECOND / options.bytesPerSecond());
@@ -308,7 +308,7 @@ public final class SegmentScrubber {
         }
 
         @Override
-        public void found(StoreCheckFinding finding) {
+        public void onFinding(StoreCheckFinding finding) {
             if (isSwapped.getAsBoolean()) {
                 return;
             }
@@ -320,15 +320,15 @@ public final class SegmentScrubber {
         }
 
         @Override
-        public void metDamage(SegmentId segment, long fileOffset) {
+        public void onCorruption(SegmentId segment, long fileOffset) {
             if (isThrottled) {
                 int segmentNumber = segment.segmentNumber();
-                onDamagedFrame(segment.bucketId(), FrameLocation.pack(segmentNumber, fileOffset));
+                onCorruptFrame(segment.bucketId(), FrameLocation.pack(segmentNumber, fileOffset));
             }
         }
 
         @Override
-        public void badIndex(int bucketId, int firstSegment, int lastSegment) {
+        public void onCorruptIndex(int bucketId, int firstSegment, int lastSegment) {
             if (isSwapped.getAsBoolean()) {
                 return;
             }
@@ -345,15 +345,15 @@ public final class SegmentScrubber {
         }
 
         @Override
-        public void lostRedundancy(SegmentId segment, String problem) {
+        public void onRedundancyLost(SegmentId segment, String problem) {
             LOG.warn("scrub: {}; rewriting the file", problem);
             store.bucket(segment.bucketId())
                     .compressor()
-                    .rewrite(segment.segmentNumber(), () -> closing.getCount() == 0);
+                    .recompress(segment.segmentNumber(), () -> closing.getCount() == 0);
         }
 
         @Override
-        public void noted(String note) {
+        public void onNote(String note) {
             LOG.debug("scrub: {}", note);
         }
     }

@@ -1,5 +1,6 @@
 package io.sierra.cluster.status;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.membership.SoftwareRelease;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +51,7 @@ public record ClusterStatus(
      * @param wantedCopies the node's target replication factor
      * @param protocol newest node protocol version that the node supports; 0 if unknown
      * @param clockAheadMillis minimum clock offset from the reporting node; null if unknown
-     * @param refusal why the node is incompatible with the reporting node; empty if compatible
+     * @param rejection why the node is incompatible with the reporting node; empty if compatible
      * @param lag last reported replication lag, in committed entries; null if unknown
      */
     public record Member(
@@ -67,11 +68,11 @@ public record ClusterStatus(
             int wantedCopies,
             int protocol,
             @Nullable Long clockAheadMillis,
-            String refusal,
+            @JsonProperty("refusal") String rejection,
             @Nullable Long lag) {
         /** Returns true if the node is up and compatible with the reporting node. */
-        public boolean takesPart() {
-            return isUp && refusal.isEmpty();
+        public boolean canParticipate() {
+            return isUp && rejection.isEmpty();
         }
 
         public SoftwareRelease release() {
@@ -79,7 +80,7 @@ public record ClusterStatus(
         }
 
         /** Returns a placeholder status for a node that has never been seen. */
-        public static Member unseen(int index) {
+        public static Member placeholder(int index) {
             return new Member(index, false, 0, "", "", "", "", 0, 0, 0, 0, 0, null, "", null);
         }
     }
@@ -89,7 +90,7 @@ public record ClusterStatus(
      *
      * @param leader node index of the leader; -1 if unknown
      * @param term the leader's term
-     * @param confirmedIndex the commit index, as far as the reporting node knows
+     * @param committedIndex the commit index, as far as the reporting node knows
      * @param lastIndex last index of the reporting node's log; -1 if no replica is assigned to it
      * @param voters node indexes of the voters, the preferred leader first
      * @param wanted node indexes of the target replicas; empty until the nodes agree on a size
@@ -99,7 +100,7 @@ public record ClusterStatus(
             int id,
             int leader,
             long term,
-            long confirmedIndex,
+            @JsonProperty("confirmedIndex") long committedIndex,
             long lastIndex,
             List<Integer> voters,
             List<Integer> wanted,

@@ -40,22 +40,22 @@ public interface NodeAvailability {
     }
 
     /** Returns true if no partition {@link #isCatchingUp}; false if some partition may be. */
-    default boolean areAllCurrent() {
+    default boolean areAllCaughtUp() {
         return true;
     }
 
     /** Describes a network fault that clients can avoid at another node; empty if there is none. */
-    default String brokenLink() {
+    default String describeBrokenLink() {
         return "";
     }
 
     /** Describes a hang of the cluster thread; empty while that thread runs. */
-    default String hang() {
+    default String describeClusterThreadHang() {
         return "";
     }
 
     /** Returns the quorums by partition id; empty if this node is fenced or has no cluster. */
-    default List<QuorumState> quorums() {
+    default List<QuorumState> quorumStates() {
         return List.of();
     }
 
@@ -65,16 +65,16 @@ public interface NodeAvailability {
     }
 
     /** Returns which events this node's replicas have. */
-    default ReplicaLogGapReport inventory() {
+    default ReplicaLogGapReport logGapReport() {
         return ReplicaLogGapReport.INTACT;
     }
 
-    default List<DuplicateNodeProcess> duplicates() {
+    default List<DuplicateNodeProcess> duplicateProcesses() {
         return List.of();
     }
 
     /** Returns the partitions whose local files are not served, because they may be outdated. */
-    default List<Integer> unconfirmedReplicas() {
+    default List<Integer> possiblyStaleReplicas() {
         return List.of();
     }
 }

@@ -22,7 +22,7 @@ public record NodeStatus(
         Indexes indexes) {
 
     /** Returns the number of committed sequences known to this node, including jumps. */
-    public long events() {
+    public long committedEventCount() {
         return watermarks.stream().mapToLong(Long::longValue).sum();
     }
 

@@ -16,7 +16,7 @@ public record QuorumRecoveryRequest(
     /** Learns the ends of the partitions to recover, before any of them accepts an append. */
     public interface LossListener {
         /** Returns the work that remains until the partitions are available, if any. */
-        @Nullable PendingRewind beforeLoss(Map<Integer, Long> ends) throws IOException;
+        @Nullable PendingRewind beforeDataLoss(Map<Integer, Long> ends) throws IOException;
     }
 
     /** Takes over the remaining work on another node, in case the coordinating node fails. */

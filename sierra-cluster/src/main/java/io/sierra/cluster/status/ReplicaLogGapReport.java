@@ -46,7 +46,7 @@ public record ReplicaLogGapReport(
          * another log has and that may be committed. If both logs end in one term, the shorter log
          * is a prefix of the longer log.
          */
-        public long coveredEndOf(LogEnd other) {
+        public long endOfCoveredPrefix(LogEnd other) {
             return term != 0 && term == other.term ? endSequence : committedEnd;
         }
     }

@@ -94,7 +94,7 @@ public final class JGroupsTransport implements PeerTransport {
     }
 
     @Override
-    public synchronized void announce(byte[] content) {
+    public synchronized void setHandshake(byte[] content) {
         hello = new Hello(hello.number() + 1, content);
         Started current = started;
         if (current != null) {
@@ -103,7 +103,7 @@ public final class JGroupsTransport implements PeerTransport {
     }
 
     @Override
-    public void select(int node, long incarnation) {
+    public void selectIncarnation(int node, long incarnation) {
         Started current = started;
         if (current != null) {
             current.peers().select(new PeerId(node, incarnation));

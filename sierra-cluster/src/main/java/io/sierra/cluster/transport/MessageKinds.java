@@ -32,7 +32,7 @@ public final class MessageKinds {
     public static final byte SURE = 55;
 
     /** Rejects {@link #PAUSE} because of a current or recent pause. Body: pause number. */
-    public static final byte REFUSED = 56;
+    public static final byte REJECTED = 56;
 
     public static final byte HEARTBEAT = 57;
 

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /** Decodes the frames that a {@link PeerFrameWriter} produces. Not thread-safe. */
 final class PeerFrameReader {
     interface Handler {
-        void onHello(int number, int heard, byte[] hello);
+        void onHandshake(int number, int heard, byte[] hello);
 
-        void onHeard(int number);
+        void onHandshakeAcknowledged(int number);
 
         void onMessage(byte[] message);
     }
@@ -41,8 +41,9 @@ final class PeerFrameReader {
         }
         switch (frame.get()) {
             case PeerFrameWriter.HELLO ->
-                    handler.onHello(frame.getInt(), frame.getInt(), take(frame, frame.remaining()));
-            case PeerFrameWriter.HEARD -> handler.onHeard(frame.getInt());
+                    handler.onHandshake(
+                            frame.getInt(), frame.getInt(), take(frame, frame.remaining()));
+            case PeerFrameWriter.HEARD -> handler.onHandshakeAcknowledged(frame.getInt());
             case PeerFrameWriter.MESSAGES -> {
                 while (frame.hasRemaining()) {
                     handler.onMessage(take(frame, frame.getInt()));

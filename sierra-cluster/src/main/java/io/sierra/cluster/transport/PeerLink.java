@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 final class PeerLink {
     /** The services that a link needs from the transport. */
     interface Owner {
-        Hello hello();
+        Hello handshake();
 
         /** Returns true if a connection is open, so that {@link #send} need not wait for one. */
         boolean isConnected(PeerLink link);
@@ -26,7 +26,7 @@ final class PeerLink {
         void send(PeerLink link, byte[] array, int length);
 
         /** Handles a new handshake; returns false if the link is closed. */
-        boolean onHello(PeerLink link, byte[] hello);
+        boolean onHandshake(PeerLink link, byte[] hello);
 
         void onMessage(PeerLink link, byte[] message);
     }
@@ -139,7 +139,7 @@ final class PeerLink {
 
     private boolean isReadyFor(long lengthBytes) {
         return buffer.canWriteNow(lengthBytes, System.nanoTime())
-                && acknowledged == owner.hello().number()
+                && acknowledged == owner.handshake().number()
                 && !IS_RECEIVING.get()
                 && owner.isConnected(this);
     }
@@ -197,11 +197,11 @@ final class PeerLink {
 
     private void sendHandshakeIfDue() {
         boolean due = helloDue || System.nanoTime() - lastHelloNanos > RESEND_NANOS;
-        if (due && acknowledged != owner.hello().number()) {
+        if (due && acknowledged != owner.handshake().number()) {
             helloDue = false;
             answerDue = false;
             lastHelloNanos = System.nanoTime();
-            Hello hello = owner.hello();
+            Hello hello = owner.handshake();
             writer.hello(hello.number(), received, hello.content());
         } else if (answerDue || System.nanoTime() - lastWriteNanos >= RESEND_NANOS) {
             answerDue = false;
@@ -249,11 +249,11 @@ final class PeerLink {
 
     private final class IncomingHandler implements PeerFrameReader.Handler {
         @Override
-        public void onHello(int number, int heardThere, byte[] hello) {
+        public void onHandshake(int number, int heardThere, byte[] hello) {
             acknowledged = heardThere;
             helloDue = true; // resend, ahead of any message, if the peer lacks the latest
             if (number > received) {
-                if (!owner.onHello(PeerLink.this, hello)) {
+                if (!owner.onHandshake(PeerLink.this, hello)) {
                     return; // the peer will resend it
                 }
                 received = number;
@@ -263,7 +263,7 @@ final class PeerLink {
         }
 
         @Override
-        public void onHeard(int number) {
+        public void onHandshakeAcknowledged(int number) {
             acknowledged = number;
         }
 

@@ -76,7 +76,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
 
     /** Reports a broken connection as a suspicion, long before JGroups confirms a failure. */
     @Override
-    public void onBroken(Address address) {
+    public void onConnectionClosed(Address address) {
         PeerLink link = links.get(address);
         if (link != null && activeLinks.get(link.id().node()) == link) {
             listener.onSuspected(link.id().node());
@@ -84,7 +84,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     }
 
     @Override
-    public void onContact(Address address) {
+    public void onMessageFrom(Address address) {
         if (!links.containsKey(address)
                 && PeerId.of(address).node() < MAX_NODES
                 && transport.isConnectedTo(address)) {
@@ -93,7 +93,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     }
 
     @Override
-    public Set<Address> linked() {
+    public Set<Address> linkedAddresses() {
         return links.keySet();
     }
 
@@ -102,7 +102,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
         links.values().forEach(PeerLink::resendHello);
     }
 
-    /** See {@link PeerTransport#select}. */
+    /** See {@link PeerTransport#selectIncarnation}. */
     synchronized void select(PeerId id) {
         hasSelected = true;
         PeerLink link = links.get(id.toAddress());
@@ -190,7 +190,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
             List<PeerLink> others = greetedLinksOf(id.node());
             activeLinks.compareAndSet(id.node(), link, others.isEmpty() ? null : others.getLast());
             LOG.debug("node {} disconnected", id.node());
-            listener.onGone(id.node(), id.incarnation());
+            listener.onNodeDown(id.node(), id.incarnation());
         }
     }
 
@@ -212,12 +212,12 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     }
 
     @Override
-    public Hello hello() {
+    public Hello handshake() {
         return hello;
     }
 
     @Override
-    public synchronized boolean onHello(PeerLink link, byte[] content) {
+    public synchronized boolean onHandshake(PeerLink link, byte[] content) {
         PeerId id = link.id();
         if (closed || link.isClosed()) {
             return false;
@@ -234,7 +234,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
             }
             LOG.debug("node {} connected from {}", id.node(), address);
         }
-        listener.onHello(id.node(), id.incarnation(), content);
+        listener.onHandshake(id.node(), id.incarnation(), content);
         return true;
     }
 

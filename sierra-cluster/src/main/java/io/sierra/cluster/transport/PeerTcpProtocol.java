@@ -36,13 +36,13 @@ final class PeerTcpProtocol extends BasicTCP {
     /** The owner of the links that use the connections. */
     interface Links {
         /** Receives the sender of each message, which may be outside the view. */
-        default void onContact(Address process) {}
+        default void onMessageFrom(Address process) {}
 
         /** Receives the remote process of each connection that closes. */
-        default void onBroken(Address process) {}
+        default void onConnectionClosed(Address process) {}
 
         /** Returns the processes whose connections must stay open. */
-        default Set<Address> linked() {
+        default Set<Address> linkedAddresses() {
             return Set.of();
         }
     }
@@ -122,7 +122,7 @@ final class PeerTcpProtocol extends BasicTCP {
             Message message, boolean matchName, boolean multicast, boolean discardOwn) {
         super.passMessageUp(message, matchName, multicast, discardOwn);
         if (message.getSrc() instanceof UUID process) {
-            links.onContact(process); // a discovery message has supplied the address by now
+            links.onMessageFrom(process); // a discovery message has supplied the address by now
         }
     }
 
@@ -132,7 +132,7 @@ final class PeerTcpProtocol extends BasicTCP {
         if (connection.peerAddress() instanceof PhysicalAddress physicalAddress) {
             Address member = logical_addr_cache.getByValue(physicalAddress);
             if (member != null) {
-                links.onBroken(member);
+                links.onConnectionClosed(member);
             }
         }
     }
@@ -150,7 +150,7 @@ final class PeerTcpProtocol extends BasicTCP {
     private void closeUnused() {
         Set<Address> used = new HashSet<>();
         members.forEach(member -> used.add(getPhysicalAddressFromCache(member)));
-        links.linked().forEach(process -> used.add(getPhysicalAddressFromCache(process)));
+        links.linkedAddresses().forEach(process -> used.add(getPhysicalAddressFromCache(process)));
         server().forAllConnections((address, connection) -> {
             if (!used.contains(address)) {
                 closeAtOnce(connection);

@@ -10,7 +10,7 @@ public interface PeerTransport extends AutoCloseable {
          * Receives a process's new or changed handshake; each restart changes the incarnation.
          * Several processes may have the same index, even the index of this node.
          */
-        void onHello(int node, long incarnation, byte[] hello);
+        void onHandshake(int node, long incarnation, byte[] hello);
 
         /** Receives a message from a node whose handshake has arrived. */
         void onMessage(int node, long incarnation, byte[] message);
@@ -19,20 +19,20 @@ public interface PeerTransport extends AutoCloseable {
         default void onSuspected(int node) {}
 
         /** Called when a process has left the group. The process may nevertheless be alive. */
-        void onGone(int node, long incarnation);
+        void onNodeDown(int node, long incarnation);
     }
 
     /** Starts listening and discovering other nodes. */
     void start(Listener listener) throws IOException;
 
     /** Sets the handshake that this node sends to current and future peers. */
-    void announce(byte[] hello);
+    void setHandshake(byte[] hello);
 
     /**
      * Sends a node's messages to one of the processes that have its index. Until the first call,
      * the process that connected last receives the messages.
      */
-    default void select(int node, long incarnation) {}
+    default void selectIncarnation(int node, long incarnation) {}
 
     /**
      * Queues a message for a node. Never blocks; callable from any thread, including listeners.

@@ -71,8 +71,8 @@ final class CloneCluster implements AutoCloseable {
 
     private void observe(CloneNode from, byte[] message) {
         MessageReader in = new MessageReader(message);
-        boolean isReply = in.code() == MessageKinds.CLONE_REPLY;
-        var _ = in.int64();
+        boolean isReply = in.readTypeCode() == MessageKinds.CLONE_REPLY;
+        var _ = in.readLong();
         if (isReply) {
             replyBytes += message.length;
             if (CloneMessages.decodeReply(in) instanceof CloneReply.Listing listing) {

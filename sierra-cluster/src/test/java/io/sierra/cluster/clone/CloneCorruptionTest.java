@@ -147,7 +147,7 @@ final class CloneCorruptionTest {
                     @Override
                     public HealingDonors.Reply fetch(int node, HealingDonors.Request request)
                             throws IOException {
-                        return new HealingEntryDonor(replica.buckets()).supply(request);
+                        return new HealingEntryDonor(replica.buckets()).handleFetch(request);
                     }
                 };
         HealingOptions options =

@@ -92,7 +92,7 @@ final class CloneFallbackTest {
             RepairPlan plan =
                     RepairPlanner.plan(files, Optional.empty(), Optional.of(now), _ -> {});
             var _ =
-                    RepairExecutor.carryOut(
+                    RepairExecutor.execute(
                             files, plan, now, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         donor.restartOn(disk);

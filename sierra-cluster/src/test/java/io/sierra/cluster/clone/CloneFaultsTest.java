@@ -115,14 +115,14 @@ final class CloneFaultsTest {
         CloneNode receiver = cluster.addReceiver();
         cluster.download(receiver);
         BucketStore bucket = receiver.data.store().engine().bucket(0);
-        assertThat(bucket.replicatedLogs().promise(0, /* term= */ 7)).isTrue();
+        assertThat(bucket.replicatedLogs().promiseTerm(0, /* term= */ 7)).isTrue();
         bucket.write();
         bucket.sync();
 
         assertThatIOException().isThrownBy(receiver::install).withMessageContaining("votes");
 
         receiver.restart();
-        assertThat(receiver.data.store().engine().bucket(0).replicatedLogs().promised(0))
+        assertThat(receiver.data.store().engine().bucket(0).replicatedLogs().promisedTerm(0))
                 .isEqualTo(7);
         assertThat(receiver.data.payloads()).isEmpty();
         assertThat(receiver.service.isPending()).isFalse();
@@ -141,7 +141,7 @@ final class CloneFaultsTest {
     private Result recover(FileFault fault, CloneNode receiver, CloneNode donor) {
         try {
             receiver.restartOn(fault.aftermath().apply(receiver.disk));
-            assertThat(CloneInstaller.clockStateOf(receiver.disk)).isIn("", clockOf(receiver));
+            assertThat(CloneInstaller.readClockState(receiver.disk)).isIn("", clockOf(receiver));
             return continueAfterRestart(receiver, donor);
         } catch (IOException | RuntimeException | AssertionError e) {
             throw new AssertionError(fault.name(), e);
@@ -155,7 +155,7 @@ final class CloneFaultsTest {
             return Result.RESUMED;
         }
         // The node now answers leaders, so a power loss must not reverse the outcome.
-        boolean isBlank = receiver.data.store().engine().isBlank();
+        boolean isBlank = receiver.data.store().engine().hasNoEntriesOrVotes();
         if (isBlank) {
             receiver.assertHasFallenBack();
             receiver.data.fill(/* segments= */ 0, /* payloadBytes= */ 0);

@@ -95,11 +95,11 @@ final class CloneNode implements CloneClusterView {
     }
 
     void assertIsCloneOf(CloneNode donor) throws IOException {
-        assertThat(data.store().engine().meta().storeId())
-                .isEqualTo(donor.data.store().engine().meta().storeId());
+        assertThat(data.store().engine().metadata().storeId())
+                .isEqualTo(donor.data.store().engine().metadata().storeId());
         assertThat(data.payloads()).isNotEmpty().isEqualTo(donor.data.payloads());
-        assertThat(CloneInstaller.clockStateOf(disk))
-                .isEqualTo(CloneInstaller.clockStateOf(donor.disk));
+        assertThat(CloneInstaller.readClockState(disk))
+                .isEqualTo(CloneInstaller.readClockState(donor.disk));
         assertThat(disk.list("")).contains("clone-id").doesNotContain(CloneStagingDirectory.PATH);
         assertThat(service.isPending()).isFalse();
         assertThat(CheckFindingRecorder.ofVerify(disk.copy().withMountsOf(disk)).findings)
@@ -108,9 +108,9 @@ final class CloneNode implements CloneClusterView {
 
     void assertHasFallenBack() throws IOException {
         assertThat(service.isPending()).isFalse();
-        assertThat(service.mayHoldFiles()).isFalse();
+        assertThat(service.mayHoldDonorFiles()).isFalse();
         assertThat(isComplete()).isFalse();
-        assertThat(data.store().engine().isBlank()).isTrue();
+        assertThat(data.store().engine().hasNoEntriesOrVotes()).isTrue();
         assertThat(disk.exists(CloneStagingDirectory.PATH)).isFalse();
     }
 
@@ -120,12 +120,12 @@ final class CloneNode implements CloneClusterView {
     }
 
     @Override
-    public CloneClusterView.Share share() {
+    public CloneClusterView.Share assignedShare() {
         return share;
     }
 
     @Override
-    public CloneClusterView.Standing standing() {
+    public CloneClusterView.Standing replicaStatus() {
         return standing;
     }
 
@@ -144,6 +144,6 @@ final class CloneNode implements CloneClusterView {
 
     @Override
     public boolean hasOwnLog() {
-        return !data.store().engine().isBlank();
+        return !data.store().engine().hasNoEntriesOrVotes();
     }
 }

@@ -45,14 +45,15 @@ final class CloneSeedFaultsTest {
         MemoryDevice standby = backups.standby(Storage.COLD);
         FaultyDevice trial = new FaultyDevice(SeedFixture.copyOf(standby));
 
-        for (FileFault fault : FileFault.allOf(trial.faults(), new Seed(trial)::adoptStandby)) {
+        for (FileFault fault :
+                FileFault.allOf(trial.faults(), new Seed(trial)::createFromStandby)) {
             MemoryDevice disk = SeedFixture.copyOf(standby);
             FaultyDevice faulty = new FaultyDevice(disk);
             fault.arm().accept(faulty.faults());
-            attempt(new Seed(faulty)::adoptStandby);
+            attempt(new Seed(faulty)::createFromStandby);
             disk.close();
             MemoryDevice next = fault.aftermath().apply(disk).withMountsOf(disk);
-            new Seed(next).adoptStandby();
+            new Seed(next).createFromStandby();
             next.close();
             receiver.restartOn(next);
 
@@ -148,7 +149,7 @@ final class CloneSeedFaultsTest {
                     assertThat(receiver.fetched).doesNotContain(CloneCluster.segmentName(0));
                 }
             }
-            if (receiver.data.store().engine().isBlank()) {
+            if (receiver.data.store().engine().hasNoEntriesOrVotes()) {
                 receiver.assertHasFallenBack();
             } else {
                 receiver.assertIsCloneOf(donor);

@@ -185,7 +185,7 @@ final class CloneSeedTest {
         MemoryDevice standby = backups.standby(Storage.PLAIN);
         BucketDirectorySwap.deleteTree(standby, new SegmentId(0, 1, 0).directory());
         standby.delete(new SegmentId(1, 2, 0).dataFile());
-        new Seed(standby).adoptStandby();
+        new Seed(standby).createFromStandby();
         CloneNode receiver = add(SeedFixture.copyOf(standby));
         cluster.download(receiver);
         receiver.restart();
@@ -214,8 +214,8 @@ final class CloneSeedTest {
         cluster.download(cluster.addReceiver());
         CloneReply.Listing listing = cluster.listings.getFirst();
         MessageReader in = new MessageReader(CloneMessages.encode(1, listing));
-        var _ = in.code();
-        var _ = in.int64();
+        var _ = in.readTypeCode();
+        var _ = in.readLong();
 
         assertThat(listing.checksums()).containsOnlyKeys(0, 1, 2, 3, 4);
         assertThat(CloneMessages.decodeReply(in)).isEqualTo(listing);
@@ -255,7 +255,7 @@ final class CloneSeedTest {
         MemoryDevice copy = standby.copyOfFiles().withMountsOf(standby);
 
         assertThatIOException()
-                .isThrownBy(new Seed(copy)::adoptStandby)
+                .isThrownBy(new Seed(copy)::createFromStandby)
                 .withMessageContaining("another data directory");
         assertThat(SeedFixture.coldFilesOf(standby))
                 .containsExactlyInAnyOrderElementsOf(SeedFixture.linkedFilesOf(standby));
@@ -281,7 +281,7 @@ final class CloneSeedTest {
     /** Returns the numbers of the requested segments, one bucket after another. */
     private static List<Integer> fetchedSegments(CloneNode receiver) {
         return receiver.fetched.stream()
-                .map(SegmentId::numberInText)
+                .map(SegmentId::findSegmentNumberIn)
                 .filter(number -> number >= 0)
                 .toList();
     }

@@ -5,7 +5,7 @@ import static io.sierra.cluster.clone.CloneCluster.segmentPath;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.clone.BucketFileSnapshot;
+import io.sierra.storage.clone.BucketFileView;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.testing.CloneFixture;
@@ -39,7 +39,7 @@ final class CloneTransferTest {
         cluster.runUntilRequested(receiver, 2);
 
         (isDonor ? donor : receiver).restart();
-        assertThat(receiver.service.mayHoldFiles()).isTrue();
+        assertThat(receiver.service.mayHoldDonorFiles()).isTrue();
         cluster.finish(receiver);
 
         receiver.assertIsCloneOf(donor);
@@ -142,10 +142,10 @@ final class CloneTransferTest {
     @Test
     @SystemTest
     void compactionOfMoreFilesThanCanBePinned_takesAnotherListing() throws IOException {
-        donor.data.fill(BucketFileSnapshot.MAX_PINNED_FILES / 2, /* payloadBytes= */ 1);
+        donor.data.fill(BucketFileView.MAX_PINNED_FILES / 2, /* payloadBytes= */ 1);
         cluster.runUntilRequested(receiver, 1);
         assertThat(cluster.listings.getFirst().files())
-                .hasSizeGreaterThan(BucketFileSnapshot.MAX_PINNED_FILES);
+                .hasSizeGreaterThan(BucketFileView.MAX_PINNED_FILES);
 
         donor.data.eraseSecret();
         compact(donor);
@@ -192,7 +192,7 @@ final class CloneTransferTest {
 
         receiver.assertIsCloneOf(donor);
         try (DeviceFile segment = receiver.disk.openForReading(segmentPath(4))) {
-            assertThat(segment.compression()).isNotNull();
+            assertThat(segment.compressedSegment()).isNotNull();
         }
     }
 

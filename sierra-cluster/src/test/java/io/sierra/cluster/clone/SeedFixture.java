@@ -53,7 +53,7 @@ final class SeedFixture implements AutoCloseable {
         original = new CloneFixture(originalDisk, bucketCount, seed, CommitRule.ALONE);
         target =
                 BackupTarget.openOrCreate(
-                        new MemoryDevice(), original.store().engine().meta().storeId());
+                        new MemoryDevice(), original.store().engine().metadata().storeId());
     }
 
     /** Seals more segments, and returns the id of a new backup. */
@@ -61,7 +61,7 @@ final class SeedFixture implements AutoCloseable {
         original.fill(segments, CloneCluster.PAYLOAD_BYTES);
         now = now.plusSeconds(1);
         try (StoreFiles files = StoreFiles.open(originalDisk.copy())) {
-            return Backup.make(files, target, BackupListener.NONE, () -> now).manifest().id();
+            return Backup.create(files, target, BackupListener.NONE, () -> now).manifest().id();
         }
     }
 
@@ -76,7 +76,7 @@ final class SeedFixture implements AutoCloseable {
     /** Returns a standby as the server leaves it before it opens the store. */
     MemoryDevice seed(Storage storage) throws IOException {
         MemoryDevice disk = standby(storage);
-        new Seed(disk).adoptStandby();
+        new Seed(disk).createFromStandby();
         return afterExit(disk);
     }
 

@@ -18,7 +18,8 @@ final class ClusterOptionsTest {
     @ParameterizedTest
     @CsvSource({"0, 2, 2", "0, 3, 3", "0, 5, 3", "2, 5, 2", "5, 5, 5", "5, 3, 3"})
     void replicationFactor_isCappedAtTheNodeCount(int factor, int nodes, int copies) {
-        assertThat(options(factor, false, null).copiesOn(nodes)).isEqualTo(copies);
+        assertThat(options(factor, false, null).effectiveReplicationFactor(nodes))
+                .isEqualTo(copies);
     }
 
     @Test

@@ -51,7 +51,7 @@ final class CommitVisibilityWaiterTest {
             assertThat(first).hasValue(0);
 
             var _ = TestCluster.append(node, "s", new ExpectedVersion.Any(), null);
-            visibility.onBatch(node.partitioning().bucketOf(partition));
+            visibility.onBatchCommitted(node.partitioning().bucketOf(partition));
             assertThat(first).hasValue(1);
             assertThat(second).hasValue(0);
 
@@ -81,7 +81,7 @@ final class CommitVisibilityWaiterTest {
             assertThat(released).hasValue(partitions);
 
             visits.set(0); // each visit reads the clock
-            visibility.onBatch(0);
+            visibility.onBatchCommitted(0);
             assertThat(visits).hasValue(0);
         }
     }

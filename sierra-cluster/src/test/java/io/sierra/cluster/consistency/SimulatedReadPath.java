@@ -41,9 +41,9 @@ public final class SimulatedReadPath {
                         (partitionId, end, isLate) -> {
                             int bucketId = partitioning.bucketOf(partitionId);
                             if (isLate
-                                    || !remote.known().isHere(partitionId)
-                                    || replicas.stallOf(bucketId, TIMEOUT) != null) {
-                                remote.onEnd(partitionId, end);
+                                    || !remote.metadataCache().isLocalVoter(partitionId)
+                                    || replicas.stallReason(bucketId, TIMEOUT) != null) {
+                                remote.onCommittedEnd(partitionId, end);
                             }
                         },
                         TIMEOUT,
@@ -51,7 +51,7 @@ public final class SimulatedReadPath {
         this.readIndex =
                 new ReadIndexClient(
                         self.node(),
-                        remote.known(),
+                        remote.metadataCache(),
                         table,
                         replicas,
                         new ReadIndexClient.Peers() {
@@ -61,17 +61,17 @@ public final class SimulatedReadPath {
                             }
 
                             @Override
-                            public List<Integer> heardNodes() {
+                            public List<Integer> reachableNodes() {
                                 return List.of();
                             }
 
                             @Override
-                            public boolean hearsMajority() {
+                            public boolean isMajorityReachable() {
                                 return true;
                             }
 
                             @Override
-                            public boolean isCutOff() {
+                            public boolean isIsolated() {
                                 return false;
                             }
                         },
@@ -86,15 +86,15 @@ public final class SimulatedReadPath {
     }
 
     public PartitionMetadataCache known() {
-        return remote.known();
+        return remote.metadataCache();
     }
 
     public boolean readsLocally(int partitionId) {
-        return remote.known().isHere(partitionId);
+        return remote.metadataCache().isLocalVoter(partitionId);
     }
 
     public void findLatestEnd(int partitionId, ReadIndexCallback receiver) {
-        readIndex.find(partitionId, receiver);
+        readIndex.requestReadIndex(partitionId, receiver);
     }
 
     /** Handles the messages that are not part of the replication protocol. */
@@ -112,11 +112,11 @@ public final class SimulatedReadPath {
     }
 
     public void onNode(int node, boolean isUp) {
-        remote.onNode(node, isUp);
+        remote.onNodeStatusChanged(node, isUp);
     }
 
     public void onBatch(int bucketId) {
-        visibility.onBatch(bucketId);
+        visibility.onBatchCommitted(bucketId);
     }
 
     /** Must be called about every 50 ms. */

@@ -75,11 +75,11 @@ final class TermReportQuorumTest {
         List<TermReport> reports = List.of(follower(B, 1), LEADER, follower(A, Long.MAX_VALUE));
         MessageWriter out = new MessageWriter(1);
         TermReportCodec encoder = new TermReportCodec();
-        out.list(reports, report -> encoder.write(report, out));
+        out.writeList(reports, report -> encoder.write(report, out));
 
         MessageReader in = new MessageReader(out.toBytes());
         TermReportCodec decoder = new TermReportCodec();
 
-        assertThat(in.list(() -> decoder.read(in))).isEqualTo(reports);
+        assertThat(in.readList(() -> decoder.read(in))).isEqualTo(reports);
     }
 }

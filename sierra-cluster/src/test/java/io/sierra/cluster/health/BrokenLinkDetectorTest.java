@@ -14,7 +14,7 @@ final class BrokenLinkDetectorTest {
     private void hearPeer(List<Integer> missed, boolean isHealthy) {
         BrokenLinkDetector peer = new BrokenLinkDetector(_ -> true, 0);
         peer.onTick(0, missed, isHealthy);
-        detector.onHeartbeat(1, peer.ownReach());
+        detector.onHeartbeat(1, peer.localReachability());
     }
 
     private String problemAt(int second) {
@@ -46,7 +46,7 @@ final class BrokenLinkDetectorTest {
         detector.onTick(0, List.of(), true);
         assertThat(detector.problem()).isEmpty();
 
-        detector.onHeartbeat(1, detector.ownReach()); // a peer that is flapping too
+        detector.onHeartbeat(1, detector.localReachability()); // a peer that is flapping too
         detector.onTick(0, List.of(), true);
         assertThat(detector.problem()).isEmpty();
 

@@ -2,7 +2,7 @@ package io.sierra.cluster.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,16 +13,16 @@ final class CatchUpTrackerTest {
 
     private final List<ReadIndexCallback> requests = new ArrayList<>();
     private long now;
-    private boolean hearsLeader = true;
+    private boolean isLeaderReachable = true;
     private long lastIndex;
     private long lag;
     private long replicatedEnd;
     private final CatchUpTracker tracker =
             new CatchUpTracker(
                     1,
-                    _ -> hearsLeader,
+                    _ -> isLeaderReachable,
                     _ ->
-                            new ReplicaStateSnapshot(
+                            new ReplicaStateView(
                                     null, 1, 1, lastIndex, lastIndex, List.of(), 1, lag, null),
                     (_, receiver) -> requests.add(receiver),
                     _ -> replicatedEnd,
@@ -31,14 +31,14 @@ final class CatchUpTrackerTest {
     private void tick(int count) {
         for (int i = 0; i < count; i++) {
             now += TICK_NANOS;
-            tracker.onTick(/* hearsMajority= */ true);
+            tracker.onTick(/* isMajorityReachable= */ true);
         }
     }
 
     private void assertBehindUntilAnswered() {
         assertThat(tracker.isCatchingUp(0)).isTrue();
         assertThat(tracker.isCatchingUp(0)).isTrue();
-        requests.removeFirst().found(0, null);
+        requests.removeFirst().onResult(0, null);
         assertThat(tracker.isCatchingUp(0)).isFalse();
         assertThat(requests).isEmpty();
     }
@@ -47,7 +47,7 @@ final class CatchUpTrackerTest {
     void slowAnswer_doesNotCount() {
         assertThat(tracker.isCatchingUp(0)).isTrue();
         tick(10);
-        requests.removeFirst().found(0, null);
+        requests.removeFirst().onResult(0, null);
         assertBehindUntilAnswered();
     }
 
@@ -76,19 +76,19 @@ final class CatchUpTrackerTest {
     @Test
     void missingLeader_isAwaitedOnlyAfterRejoining() {
         assertBehindUntilAnswered();
-        hearsLeader = false;
+        isLeaderReachable = false;
         tick(1);
         assertThat(tracker.isCatchingUp(0)).isTrue();
         tick(15);
         assertThat(tracker.isCatchingUp(0)).isFalse();
-        hearsLeader = true;
+        isLeaderReachable = true;
         assertBehindUntilAnswered();
     }
 
     @Test
     void replicaBehindTheReadIndex_isCatchingUp() {
         assertThat(tracker.isCatchingUp(0)).isTrue();
-        requests.getLast().found(7, null);
+        requests.getLast().onResult(7, null);
         assertThat(tracker.isCatchingUp(0)).isTrue();
 
         replicatedEnd = 7;

@@ -48,17 +48,17 @@ final class ClockSkewEstimatorTest {
     @Test
     void oneHourSkew_isMeasuredByBothNodes_accurateToNetworkLatency() {
         two.skewMillis = 3_600_000;
-        assertThat(one.clocks.aheadMillis(1)).isNull();
+        assertThat(one.clocks.clockSkewMillis(1)).isNull();
         talk(2, 3);
-        assertThat(one.clocks.aheadMillis(1)).isBetween(3_599_990L, 3_600_000L);
-        assertThat(two.clocks.aheadMillis(0)).isBetween(-3_600_000L, -3_599_990L);
+        assertThat(one.clocks.clockSkewMillis(1)).isBetween(3_599_990L, 3_600_000L);
+        assertThat(two.clocks.clockSkewMillis(0)).isBetween(-3_600_000L, -3_599_990L);
     }
 
     @Test
     void slowNetwork_isNotMistakenForClockSkew() {
         talk(3, 900);
-        assertThat(one.clocks.aheadMillis(1)).isZero();
-        assertThat(two.clocks.aheadMillis(0)).isZero();
+        assertThat(one.clocks.clockSkewMillis(1)).isZero();
+        assertThat(two.clocks.clockSkewMillis(0)).isZero();
     }
 
     /** Heartbeats sent while the receiver was paused arrive when it resumes. */
@@ -69,9 +69,9 @@ final class ClockSkewEstimatorTest {
         for (int pauseMillis : new int[] {20_000, 200_000}) {
             passedMillis += pauseMillis;
             two.clocks.onHeartbeat(0, late);
-            assertThat(two.clocks.aheadMillis(0)).isZero();
+            assertThat(two.clocks.clockSkewMillis(0)).isZero();
             two.beat(one, 1);
-            assertThat(one.clocks.aheadMillis(1)).isZero();
+            assertThat(one.clocks.clockSkewMillis(1)).isZero();
         }
     }
 
@@ -80,9 +80,9 @@ final class ClockSkewEstimatorTest {
         talk(2, 1);
         ClockedNode restarted = new ClockedNode(0, 12_345);
         two.beat(restarted, 1);
-        assertThat(restarted.clocks.aheadMillis(1)).isNull();
+        assertThat(restarted.clocks.clockSkewMillis(1)).isNull();
         restarted.beat(two, 1);
         two.beat(restarted, 1);
-        assertThat(restarted.clocks.aheadMillis(1)).isZero();
+        assertThat(restarted.clocks.clockSkewMillis(1)).isZero();
     }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import java.time.Duration;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -41,9 +41,9 @@ final class ClusterConnectivityTest {
     }
 
     private void show(int partitionId, @Nullable Member leader, int... voters) {
-        table.setView(
+        table.setReplicaState(
                 partitionId,
-                new ReplicaStateSnapshot(
+                new ReplicaStateView(
                         leader,
                         1024,
                         1,
@@ -66,7 +66,7 @@ final class ClusterConnectivityTest {
     }
 
     private int unheard() {
-        return connectivity.firstUnheard(new int[] {0, 1});
+        return connectivity.firstUnreachablePartition(new int[] {0, 1});
     }
 
     @Test
@@ -83,14 +83,14 @@ final class ClusterConnectivityTest {
         hearOnly(1);
         now += 9 * SECOND;
         connectivity.onTick(now);
-        assertThat(connectivity.isCutOff()).isFalse();
+        assertThat(connectivity.isIsolated()).isFalse();
 
         now += SECOND;
-        assertThat(connectivity.isCutOff()).isTrue();
+        assertThat(connectivity.isIsolated()).isTrue();
 
         hear(2);
         connectivity.onTick(now);
-        assertThat(connectivity.isCutOff()).isFalse();
+        assertThat(connectivity.isIsolated()).isFalse();
     }
 
     @Test
@@ -99,23 +99,23 @@ final class ClusterConnectivityTest {
         connectivity.onTick(now);
         now += 9 * SECOND;
         connectivity.onTick(now);
-        assertThat(connectivity.isCutOff()).isFalse();
-        assertThat(connectivity.firstContact()).isNotDone();
+        assertThat(connectivity.isIsolated()).isFalse();
+        assertThat(connectivity.initialConnectivity()).isNotDone();
 
         now += SECOND;
         connectivity.onTick(now);
-        assertThat(connectivity.isCutOff()).isTrue();
-        assertThat(connectivity.firstContact()).isDone();
+        assertThat(connectivity.isIsolated()).isTrue();
+        assertThat(connectivity.initialConnectivity()).isDone();
     }
 
     @Test
     void startedNode_waitsOnlyUntilItHearsAMajority() {
-        assertThat(connectivity.firstContact()).isNotDone();
+        assertThat(connectivity.initialConnectivity()).isNotDone();
 
         connectivity.onTick(now);
 
-        assertThat(connectivity.firstContact()).isDone();
-        assertThat(connectivity.isCutOff()).isFalse();
+        assertThat(connectivity.initialConnectivity()).isDone();
+        assertThat(connectivity.isIsolated()).isFalse();
     }
 
     @Test
@@ -138,9 +138,9 @@ final class ClusterConnectivityTest {
     void majorityOfVotersExited_partitionIsNotReportedAsUnreachable() {
         show(0, member(OWN), 0, 1, 2);
         show(1, /* leader= */ null, 0, 3, 4);
-        heartbeats.onGone(3);
+        heartbeats.onDisconnected(3);
         assertThat(unheard()).as("the others can elect one").isEqualTo(1);
-        heartbeats.onGone(4);
+        heartbeats.onDisconnected(4);
         assertThat(unheard()).isEqualTo(LeaderConnectivity.COMPLETE);
     }
 
@@ -149,8 +149,8 @@ final class ClusterConnectivityTest {
         show(0, member(OWN), 0, 1, 2);
         show(1, /* leader= */ null, 0, 3, 4);
         hearOnly(1, 2);
-        heartbeats.onGone(3);
-        heartbeats.onGone(4);
+        heartbeats.onDisconnected(3);
+        heartbeats.onDisconnected(4);
         assertThat(unheard()).isEqualTo(1);
     }
 }

@@ -10,11 +10,11 @@ final class FlappingDetectorTest {
     private final FlappingDetector detector = new FlappingDetector();
 
     private boolean isolatedAt(double second) {
-        return detector.update((long) (second * SECOND), false, true);
+        return detector.checkFlapping((long) (second * SECOND), false, true);
     }
 
     private boolean withSilentNodeAt(int second) {
-        return detector.update(second * SECOND, true, true);
+        return detector.checkFlapping(second * SECOND, true, true);
     }
 
     @Test
@@ -42,7 +42,7 @@ final class FlappingDetectorTest {
         withSilentNodeAt(0);
         isolatedAt(1);
         assertThat(withSilentNodeAt(5)).isTrue();
-        assertThat(detector.update(6 * SECOND, true, false)).isFalse();
+        assertThat(detector.checkFlapping(6 * SECOND, true, false)).isFalse();
         assertThat(withSilentNodeAt(7)).isFalse();
     }
 }

@@ -13,11 +13,11 @@ final class ReplicationLagTrackerTest {
 
     private void report(long lag) {
         ReplicationLagTracker other = new ReplicationLagTracker(2);
-        other.set(1, lag);
+        other.setLag(1, lag);
         Timestamps times = new Timestamps(1, 2, 3);
         receive(
                 new Heartbeat(
-                                other.get(1),
+                                other.lagOf(1),
                                 Reach.ALL_LEADERS,
                                 Health.HEALTHY,
                                 0,
@@ -27,17 +27,17 @@ final class ReplicationLagTrackerTest {
     }
 
     private void receive(byte[] heartbeat) {
-        lags.set(1, Heartbeat.decode(heartbeat).lag());
+        lags.setLag(1, Heartbeat.decode(heartbeat).lag());
     }
 
     @Test
     void lag_isTheLastReportedValue() {
-        assertThat(lags.of(1)).isNull();
+        assertThat(lags.lagOrNull(1)).isNull();
         report(7);
-        assertThat(lags.of(1)).isEqualTo(7);
+        assertThat(lags.lagOrNull(1)).isEqualTo(7);
         report(0);
-        assertThat(lags.of(1)).isZero();
+        assertThat(lags.lagOrNull(1)).isZero();
         report(ReplicationLagTracker.UNKNOWN);
-        assertThat(lags.of(1)).isNull();
+        assertThat(lags.lagOrNull(1)).isNull();
     }
 }

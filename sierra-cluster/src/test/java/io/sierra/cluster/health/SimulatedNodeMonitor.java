@@ -43,15 +43,15 @@ public final class SimulatedNodeMonitor {
         this.remote = remote;
         this.sender = sender;
         this.heartbeats =
-                new HeartbeatMonitor(nodeCount, this::sendHeartbeat, replicas::onNodeGone);
+                new HeartbeatMonitor(nodeCount, this::sendHeartbeat, replicas::onNodeDown);
         this.health =
                 new NodeHealthMonitor(
                         index,
-                        heartbeats::isHeard,
-                        replicas::allowDormancy,
+                        heartbeats::isReachable,
+                        replicas::setDormancyAllowed,
                         replicas::setClusterOverloaded,
                         nowNanos);
-        heartbeats.tolerate(health::isOverloaded);
+        heartbeats.extendTimeoutFor(health::isOverloaded);
     }
 
     private void sendHeartbeat(int node) {
@@ -61,14 +61,14 @@ public final class SimulatedNodeMonitor {
                         Heartbeat.Reach.SOME_LEADERS,
                         health.ownHealth(),
                         UserListTracker.UNKNOWN,
-                        remote.watched().ids(),
+                        remote.watchedPartitions().ids(),
                         new Heartbeat.Timestamps(0, 0, 0));
         var _ = sender.send(node, heartbeat.encode());
     }
 
     public void onHello(int node) {
         others.add(node);
-        remote.onNode(node, /* isUp= */ true);
+        remote.onNodeStatusChanged(node, /* isUp= */ true);
     }
 
     public void onMessage(int node, byte[] message, long nowNanos) {
@@ -77,7 +77,7 @@ public final class SimulatedNodeMonitor {
             case MessageKinds.HEARTBEAT -> {
                 Heartbeat heartbeat = Heartbeat.decode(message);
                 health.onHeartbeat(node, heartbeat.health());
-                remote.onWatched(node, heartbeat.watched());
+                remote.onPeerWatchedPartitions(node, heartbeat.watched());
             }
             case MessageKinds.METADATA -> remote.onMessage(node, message);
             default -> replicas.onMessages(node, ByteBuffer.wrap(message));
@@ -98,13 +98,14 @@ public final class SimulatedNodeMonitor {
             health.onTick(
                     nowNanos,
                     nodes,
-                    knowsAllLeaders() && !replicas.isAnyStalled(NodeHealthMonitor.STALL_TIMEOUT),
+                    knowsAllLeaders()
+                            && !replicas.isAnyBucketStalled(NodeHealthMonitor.STALL_TIMEOUT),
                     replicas.isOverloaded());
         }
     }
 
     private boolean knowsAllLeaders() {
-        PartitionMetadataCache known = remote.known();
+        PartitionMetadataCache known = remote.metadataCache();
         if (checkedVersion != known.version()) {
             checkedVersion = known.version();
             knowsAllLeaders =

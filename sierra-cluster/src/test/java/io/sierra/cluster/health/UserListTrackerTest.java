@@ -84,7 +84,7 @@ final class UserListTrackerTest {
 
     @Test
     void barrier_confirmsAsOfItsStart() {
-        Runnable confirm = tracker.confirmationOfBarrier();
+        Runnable confirm = tracker.beginBarrierConfirmation();
         pass(Duration.ofSeconds(9));
         confirm.run();
         assertThat(tracker.isConfirmed()).isTrue();

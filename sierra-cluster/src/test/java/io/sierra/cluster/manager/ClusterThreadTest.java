@@ -14,7 +14,7 @@ final class ClusterThreadTest {
         CompletableFuture<Boolean> released = new CompletableFuture<>();
         assertThat(thread.overdue()).isZero();
         try {
-            thread.repeat(
+            thread.scheduleWithFixedDelay(
                     () -> {
                         started.complete(System.nanoTime());
                         var _ = released.join();

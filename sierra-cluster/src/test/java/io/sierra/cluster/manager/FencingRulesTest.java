@@ -46,7 +46,7 @@ final class FencingRulesTest {
                 cluster,
                 false,
                 LAYOUT,
-                membership.wanted(),
+                membership.targetSize(),
                 membership.size(),
                 ResizeRequest.NONE,
                 /* startedAtMillis= */ cluster.equals(OWN) ? 2 : 1,
@@ -56,7 +56,7 @@ final class FencingRulesTest {
                 "",
                 "",
                 ProtocolVersionRange.OWN,
-                membership.knowledge());
+                membership.announcedFeatures());
     }
 
     private static NodeHealthReport report(boolean hasQuorum) {
@@ -73,7 +73,7 @@ final class FencingRulesTest {
             Handshake hello = hello(cluster, node);
             processes.onHello(node, ++lastProcess, new byte[0], hello, report);
             assertThat(processes.choose(node)).isNotNull();
-            var _ = membership.onHello(node, lastProcess, hello);
+            var _ = membership.onHandshake(node, lastProcess, hello);
         }
     }
 
@@ -115,7 +115,7 @@ final class FencingRulesTest {
         PeerProcess down = Objects.requireNonNull(processes.chosen(2));
         processes.onGone(2, down.id());
         assertThat(processes.choose(2)).isNull();
-        membership.onGone(2, down.id());
+        membership.onNodeDown(2, down.id());
 
         meet(FOREIGN, report(true), 0, 1);
 

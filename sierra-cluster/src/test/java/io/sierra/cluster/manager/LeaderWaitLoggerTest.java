@@ -28,9 +28,9 @@ final class LeaderWaitLoggerTest {
 
     private void pass(int duration, @Nullable UUID clusterId, List<Integer> leaderless) {
         List<ClusterStatus.Member> members =
-                IntStream.range(0, 3).mapToObj(ClusterStatus.Member::unseen).toList();
-        MembershipSnapshot nodes =
-                new MembershipSnapshot(
+                IntStream.range(0, 3).mapToObj(ClusterStatus.Member::placeholder).toList();
+        MembershipView nodes =
+                new MembershipView(
                         clusterId,
                         3,
                         3,

@@ -27,20 +27,20 @@ final class RestoreMarkerPropagatorTest {
 
     @Test
     void marks_spreadWithoutTheRestoredNode() throws IOException {
-        RestoreDrillArchiveGuard.mark(restored);
+        RestoreDrillArchiveGuard.markAsDrill(restored);
         SkippedErasuresMarkerFile.create(restored);
 
         announce(restored, second);
         announce(third, second);
         announce(second, third);
 
-        assertThat(RestoreDrillArchiveGuard.isMarkedForCluster(third)).isTrue();
-        assertThat(SkippedErasuresMarkerFile.isIn(third)).isTrue();
+        assertThat(RestoreDrillArchiveGuard.hasClusterDrillMarker(third)).isTrue();
+        assertThat(SkippedErasuresMarkerFile.existsIn(third)).isTrue();
     }
 
     @Test
     void promotion_winsOverAMemberThatWasDown() throws IOException {
-        RestoreDrillArchiveGuard.mark(restored);
+        RestoreDrillArchiveGuard.markAsDrill(restored);
         announce(restored, second);
         restored.delete("drill");
 
@@ -49,9 +49,9 @@ final class RestoreMarkerPropagatorTest {
         announce(second, third);
         announce(third, second);
 
-        assertThat(RestoreDrillArchiveGuard.isMarked(restored)).isFalse();
-        assertThat(RestoreDrillArchiveGuard.isMarked(second)).isFalse();
-        assertThat(RestoreDrillArchiveGuard.isMarked(third)).isFalse();
+        assertThat(RestoreDrillArchiveGuard.hasDrillMarker(restored)).isFalse();
+        assertThat(RestoreDrillArchiveGuard.hasDrillMarker(second)).isFalse();
+        assertThat(RestoreDrillArchiveGuard.hasDrillMarker(third)).isFalse();
     }
 
     @Test
@@ -66,7 +66,7 @@ final class RestoreMarkerPropagatorTest {
 
     @Test
     void clearedNode_neitherStartsNorPromotesADrill() throws IOException {
-        RestoreDrillArchiveGuard.mark(restored);
+        RestoreDrillArchiveGuard.markAsDrill(restored);
 
         marksOf(restored).clear();
 

@@ -8,8 +8,8 @@ import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.membership.ResizeRequest;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.replica.SimulatedAgents;
 import java.util.HashMap;
 import java.util.List;
@@ -60,7 +60,7 @@ final class TargetVotersUpdaterTest {
         SimulatedAgents.publish(
                 table,
                 0,
-                new ReplicaStateSnapshot(
+                new ReplicaStateView(
                         leader, 1, 1, 1, 1, voters, 1, /* lag= */ 0, /* conflict= */ null));
         updater.update();
     }

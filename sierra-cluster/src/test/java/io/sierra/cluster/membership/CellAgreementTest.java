@@ -49,19 +49,19 @@ final class CellAgreementTest {
             if (isDiskFull) {
                 throw new IOException("no space left on device");
             }
-            membership.onFeatures(Set.of(feature));
+            membership.setEnabledFeatures(Set.of(feature));
         }
 
         byte[] handshake() {
-            return agreement.encode(
+            return agreement.encodeHandshake(
                     new Handshake(
                             membership.identity().incarnation(),
                             CLUSTER,
                             true,
                             LAYOUT,
-                            membership.wanted(),
+                            membership.targetSize(),
                             membership.size(),
-                            membership.resize(),
+                            membership.resizeRequest(),
                             0,
                             new Handshake.Room(0, 0, /* isFull= */ false),
                             "",
@@ -69,26 +69,28 @@ final class CellAgreementTest {
                             "",
                             "0.12.0",
                             ProtocolVersionRange.OWN,
-                            membership.knowledge()),
+                            membership.announcedFeatures()),
                     NodeHealthReport.NONE);
         }
 
         void receive(TestNode from) throws IOException {
             int index = from.membership.identity().nodeIndex();
-            var _ = membership.onHello(index, 1, agreement.decode(index, from.handshake()));
+            var _ =
+                    membership.onHandshake(
+                            index, 1, agreement.decodeHandshake(index, from.handshake()));
         }
 
         void update() {
-            ResizeRequest resize = membership.latestResize();
-            if (!resize.equals(membership.resize())) {
-                membership.onResize(resize, new Wanted(resize.nodeCount(), 3));
+            ResizeRequest resize = membership.latestResizeRequest();
+            if (!resize.equals(membership.resizeRequest())) {
+                membership.setResizeRequest(resize, new Wanted(resize.nodeCount(), 3));
             }
-            var _ = agreement.update();
-            membership.onSize(membership.latestSize());
+            var _ = agreement.adoptLatestTopology();
+            membership.setClusterSize(membership.latestSize());
         }
 
         boolean preventsDowngrade() {
-            return membership.knowledge().needed().contains(CELLS);
+            return membership.announcedFeatures().needed().contains(CELLS);
         }
     }
 
@@ -120,8 +122,8 @@ final class CellAgreementTest {
 
     private void resize(int nodeCount) throws IOException {
         Membership first = nodes.getFirst().membership;
-        first.onResize(
-                new ResizeRequest(first.latestResize().number() + 1, nodeCount),
+        first.setResizeRequest(
+                new ResizeRequest(first.latestResizeRequest().number() + 1, nodeCount),
                 new Wanted(nodeCount, 3));
         settle();
         assertThat(nodes).allMatch(node -> node.membership.size().nodeCount() == nodeCount);
@@ -141,8 +143,8 @@ final class CellAgreementTest {
     }
 
     private void moveIntoCells() throws IOException {
-        first().apply(planner().planCells());
-        Future<Boolean> outcome = first().outcomeOf(Step::hasCells);
+        first().apply(planner().planCellMigration());
+        Future<Boolean> outcome = first().whenAgreed(Step::hasCells);
         settle();
         assertThat(outcome.resultNow()).isTrue();
     }
@@ -187,7 +189,7 @@ final class CellAgreementTest {
 
         moveIntoCells();
         assertCells(TWO_CELLS);
-        assertThat(planner().planCells()).isEqualTo(nodes.getFirst().membership.topology());
+        assertThat(planner().planCellMigration()).isEqualTo(nodes.getFirst().membership.topology());
     }
 
     @Test
@@ -243,7 +245,7 @@ final class CellAgreementTest {
 
         grow("aab");
         assertScattered("the zones differ too much in size to form 3 cells");
-        assertThatThrownBy(planner()::planCells).hasMessageContaining("the zones differ");
+        assertThatThrownBy(planner()::planCellMigration).hasMessageContaining("the zones differ");
 
         resize(6);
         assertScattered("rebalance");
@@ -254,7 +256,7 @@ final class CellAgreementTest {
         add("      ");
         for (TestNode node : nodes) {
             node.enable(CELLS);
-            node.membership.onSize(new ClusterSize(1, 6, 3));
+            node.membership.setClusterSize(new ClusterSize(1, 6, 3));
         }
 
         settle();
@@ -263,28 +265,28 @@ final class CellAgreementTest {
     }
 
     @Test
-    void move_isRefusedWhileANodeIsDown_orAResizeIsPending() throws IOException {
+    void move_isRejectedWhileANodeIsDown_orAResizeIsPending() throws IOException {
         found("     ");
         grow(" ");
         Membership membership = nodes.getFirst().membership;
 
-        membership.onGone(2, 1);
-        assertThatThrownBy(planner()::planCells)
+        membership.onNodeDown(2, 1);
+        assertThatThrownBy(planner()::planCellMigration)
                 .hasMessageContaining("Start or replace the nodes [2]");
 
         settle();
-        membership.onResize(new ResizeRequest(9, 7), new Wanted(7, 3));
+        membership.setResizeRequest(new ResizeRequest(9, 7), new Wanted(7, 3));
         settle();
-        assertThatThrownBy(planner()::planCells).hasMessageContaining("another change");
+        assertThatThrownBy(planner()::planCellMigration).hasMessageContaining("another change");
     }
 
     @Test
-    void node_adoptsCellsOnlyAfterItsStoreRefusesADowngrade() throws IOException {
+    void node_adoptsCellsOnlyAfterItsStoreRejectsADowngrade() throws IOException {
         found("     ");
         grow(" ");
         TestNode full = nodes.getLast();
         full.isDiskFull = true;
-        first().apply(planner().planCells());
+        first().apply(planner().planCellMigration());
         settle();
         assertThat(full.membership.topology()).isEqualTo(Topology.NONE);
 

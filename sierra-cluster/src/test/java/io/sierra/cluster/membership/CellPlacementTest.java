@@ -78,7 +78,7 @@ final class CellPlacementTest {
         assertThat(cells.subList(0, cells.size() - 1)).allMatch(cell -> cell.size() == copies);
 
         List<List<Integer>> table = table(partitions, steps);
-        int limit = step.zoneLimit();
+        int limit = step.maxReplicasPerZone();
         assertThat(table)
                 .as("%s", steps)
                 .allMatch(row -> Set.copyOf(row).size() == copies)

@@ -108,8 +108,8 @@ final class HelloMessageTest {
 
     @Test
     void diskSpace_isScarceAbove85PercentUsage() {
-        assertThat(new Handshake.Room(150, 1_000, /* isFull= */ false).isScarce()).isFalse();
-        assertThat(new Handshake.Room(149, 1_000, /* isFull= */ false).isScarce()).isTrue();
-        assertThat(new Handshake.Room(0, 0, /* isFull= */ false).isScarce()).isFalse();
+        assertThat(new Handshake.Room(150, 1_000, /* isFull= */ false).isLow()).isFalse();
+        assertThat(new Handshake.Room(149, 1_000, /* isFull= */ false).isLow()).isTrue();
+        assertThat(new Handshake.Room(0, 0, /* isFull= */ false).isLow()).isFalse();
     }
 }

@@ -54,7 +54,7 @@ final class MembershipTest {
             Handshake.Room room,
             ClusterSize size) {
         assertThat(
-                        membership.onHello(
+                        membership.onHandshake(
                                 node,
                                 1,
                                 hello(
@@ -104,7 +104,7 @@ final class MembershipTest {
         Map<Integer, List<Member>> voters = targets(membership, Map.of());
         assertThat(voters.get(0)).contains(new Member(2, 2));
 
-        membership.onLostDisks(new LostDisks(Set.of(new Member(2, 2))));
+        membership.addLostDisks(new LostDisks(Set.of(new Member(2, 2))));
 
         assertThat(membership.isMember(2)).isFalse();
         assertThat(targets(membership, voters).get(0)).doesNotContain(new Member(2, 2));
@@ -116,18 +116,18 @@ final class MembershipTest {
         hear(membership, 1, 10, THREE, EMPTY);
         hear(membership, 2, 99, THREE, EMPTY);
         List<Member> voters = members(0, 1, 2);
-        assertThat(membership.target(0, voters)).contains(new Member(2, 99));
+        assertThat(membership.targetVoters(0, voters)).contains(new Member(2, 99));
 
-        membership.onGone(2, 1);
+        membership.onNodeDown(2, 1);
 
-        assertThat(membership.target(0, voters)).containsExactlyInAnyOrderElementsOf(voters);
+        assertThat(membership.targetVoters(0, voters)).containsExactlyInAnyOrderElementsOf(voters);
     }
 
     @Test
     void onHello_withoutCommonProtocolVersion_isRejected() {
         Membership membership = node(THREE, OF_THREE);
         assertThat(
-                        membership.onHello(
+                        membership.onHandshake(
                                 1, 1, with(ResizeRequest.NONE, new ProtocolVersionRange(16, 15))))
                 .isEqualTo(
                         "no common cluster protocol: the other node runs version 9.9 with protocols"
@@ -136,7 +136,7 @@ final class MembershipTest {
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(
-                        membership.onHello(
+                        membership.onHandshake(
                                 1, 2, with(ResizeRequest.NONE, new ProtocolVersionRange(13, 1))))
                 .endsWith(
                         "Upgrade that node to 0.11.0 first, or stop all nodes and upgrade them"
@@ -144,7 +144,7 @@ final class MembershipTest {
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(
-                        membership.onHello(
+                        membership.onHandshake(
                                 1, 3, with(ResizeRequest.NONE, new ProtocolVersionRange(14, 13))))
                 .isNull();
         assertThat(membership.isMember(1)).isTrue();
@@ -173,15 +173,15 @@ final class MembershipTest {
     void onHello_withMissingOrUnknownFeature_isRejected() {
         Membership membership = node(THREE, OF_THREE);
         var newer = new Handshake.Knowledge(Set.of(REPLICAS, TAGS, "x"), Set.of(REPLICAS, "x"));
-        assertThat(membership.onHello(1, 1, with(CLUSTER, newer)))
+        assertThat(membership.onHandshake(1, 1, with(CLUSTER, newer)))
                 .contains("does not support (x): upgrade this node");
         assertThat(membership.isMember(1)).isFalse();
 
-        assertThat(membership.onHello(1, 2, with(CLUSTER, WITHOUT_TAGS))).isNull();
+        assertThat(membership.onHandshake(1, 2, with(CLUSTER, WITHOUT_TAGS))).isNull();
         assertThat(membership.isMember(1)).isTrue();
-        membership.onFeatures(Set.of(REPLICAS, TAGS));
+        membership.setEnabledFeatures(Set.of(REPLICAS, TAGS));
         assertThat(membership.isMember(1)).isFalse();
-        assertThat(membership.onHello(1, 3, with(CLUSTER, WITHOUT_TAGS)))
+        assertThat(membership.onHandshake(1, 3, with(CLUSTER, WITHOUT_TAGS)))
                 .isEqualTo(
                         "version 9.9 does not support features that this node's store uses (tags):"
                                 + " upgrade that node");
@@ -190,12 +190,13 @@ final class MembershipTest {
     @Test
     void nodeJoiningExistingCluster_needsTheFeaturesOfItsMembers() {
         Membership membership = node(THREE, OF_THREE);
-        membership.onHello(1, 1, with(CLUSTER, WITHOUT_TAGS));
-        assertThat(membership.featuresIn(CLUSTER)).containsExactly(REPLICAS);
+        membership.onHandshake(1, 1, with(CLUSTER, WITHOUT_TAGS));
+        assertThat(membership.featuresRequiredToJoin(CLUSTER)).containsExactly(REPLICAS);
 
         var tagged = new Handshake.Knowledge(Set.of(REPLICAS, TAGS), Set.of(REPLICAS, TAGS));
-        membership.onHello(2, 1, with(CLUSTER, tagged));
-        assertThat(membership.featuresIn(CLUSTER)).containsExactlyInAnyOrder(REPLICAS, TAGS);
+        membership.onHandshake(2, 1, with(CLUSTER, tagged));
+        assertThat(membership.featuresRequiredToJoin(CLUSTER))
+                .containsExactlyInAnyOrder(REPLICAS, TAGS);
     }
 
     private static Handshake of(@Nullable UUID cluster, boolean isEmpty, Handshake.Layout layout) {
@@ -220,18 +221,18 @@ final class MembershipTest {
     @Test
     void onHello_withDifferentLayout_namesTheDifferingSettings() {
         Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.onHello(1, 1, of(null, true, new Handshake.Layout(32, 2 << 20))))
+        assertThat(membership.onHandshake(1, 1, of(null, true, new Handshake.Layout(32, 2 << 20))))
                 .startsWith(
                         MISMATCH
                                 + "segment.size_bytes is 2097152 instead of 1048576. A node"
                                 + " without");
-        assertThat(membership.onHello(2, 1, of(null, true, new Handshake.Layout(64, 2 << 20))))
+        assertThat(membership.onHandshake(2, 1, of(null, true, new Handshake.Layout(64, 2 << 20))))
                 .startsWith(
                         MISMATCH
                                 + "partition.count is 64 instead of 32 and its"
                                 + " segment.size_bytes is 2097152 instead of 1048576. ");
-        assertThat(membership.refusalOf(1)).startsWith(MISMATCH + "segment.size_bytes");
-        assertThat(membership.layoutToTake()).isNull();
+        assertThat(membership.rejectionReason(1)).startsWith(MISMATCH + "segment.size_bytes");
+        assertThat(membership.layoutToAdopt()).isNull();
     }
 
     @Test
@@ -239,18 +240,18 @@ final class MembershipTest {
         Handshake.Layout ofFirst = new Handshake.Layout(16, 1 << 20);
         Handshake.Layout ofCluster = new Handshake.Layout(64, 1 << 20);
         Membership membership = emptyNode(2, /* isEmpty= */ true);
-        membership.onHello(1, 1, of(null, true, new Handshake.Layout(8, 1 << 20)));
-        assertThat(membership.layoutToTake()).isNull();
-        membership.onHello(0, 1, of(null, true, ofFirst));
-        assertThat(membership.layoutToTake()).isEqualTo(ofFirst);
-        membership.onHello(3, 1, of(CLUSTER, false, ofCluster));
-        assertThat(membership.layoutToTake()).isEqualTo(ofCluster);
-        membership.onHello(3, 1, of(CLUSTER, false, LAYOUT));
-        assertThat(membership.layoutToTake()).isNull();
+        membership.onHandshake(1, 1, of(null, true, new Handshake.Layout(8, 1 << 20)));
+        assertThat(membership.layoutToAdopt()).isNull();
+        membership.onHandshake(0, 1, of(null, true, ofFirst));
+        assertThat(membership.layoutToAdopt()).isEqualTo(ofFirst);
+        membership.onHandshake(3, 1, of(CLUSTER, false, ofCluster));
+        assertThat(membership.layoutToAdopt()).isEqualTo(ofCluster);
+        membership.onHandshake(3, 1, of(CLUSTER, false, LAYOUT));
+        assertThat(membership.layoutToAdopt()).isNull();
 
         Membership full = emptyNode(2, /* isEmpty= */ false);
-        full.onHello(3, 1, of(CLUSTER, false, ofCluster));
-        assertThat(full.layoutToTake()).isNull();
+        full.onHandshake(3, 1, of(CLUSTER, false, ofCluster));
+        assertThat(full.layoutToAdopt()).isNull();
     }
 
     private static Membership emptyNode(int index, boolean isEmpty) {
@@ -266,14 +267,14 @@ final class MembershipTest {
     @Test
     void latestResize_isTheNewestThatAnyMemberReports() {
         Membership membership = node(THREE, OF_THREE);
-        membership.onHello(1, 1, with(new ResizeRequest(2, 5), ProtocolVersionRange.OWN));
-        membership.onHello(2, 1, with(new ResizeRequest(1, 7), ProtocolVersionRange.OWN));
-        assertThat(membership.latestResize()).isEqualTo(new ResizeRequest(2, 5));
+        membership.onHandshake(1, 1, with(new ResizeRequest(2, 5), ProtocolVersionRange.OWN));
+        membership.onHandshake(2, 1, with(new ResizeRequest(1, 7), ProtocolVersionRange.OWN));
+        assertThat(membership.latestResizeRequest()).isEqualTo(new ResizeRequest(2, 5));
 
-        membership.onResize(new ResizeRequest(2, 5), FIVE);
-        assertThat(membership.wanted()).isEqualTo(FIVE);
-        membership.onHello(2, 1, with(new ResizeRequest(2, 6), ProtocolVersionRange.OWN));
-        assertThat(membership.latestResize()).isEqualTo(new ResizeRequest(2, 6));
+        membership.setResizeRequest(new ResizeRequest(2, 5), FIVE);
+        assertThat(membership.targetSize()).isEqualTo(FIVE);
+        membership.onHandshake(2, 1, with(new ResizeRequest(2, 6), ProtocolVersionRange.OWN));
+        assertThat(membership.latestResizeRequest()).isEqualTo(new ResizeRequest(2, 6));
     }
 
     @Test
@@ -288,7 +289,7 @@ final class MembershipTest {
         hear(membership, 2, 20, FIVE, EMPTY);
         assertThat(membership.latestSize()).isEqualTo(OF_FIVE);
 
-        membership.onGone(4, 1);
+        membership.onNodeDown(4, 1);
         assertThat(membership.latestSize()).isEqualTo(OF_THREE);
     }
 
@@ -363,10 +364,10 @@ final class MembershipTest {
         hear(membership, 2, 20, THREE, EMPTY);
         NodeIdentity founding = new NodeIdentity(0, 0, CLUSTER, /* isFounding= */ true);
 
-        membership.onIdentity(founding);
+        membership.setIdentity(founding);
         assertThat(targets(membership, everywhere(members(0))).values()).allMatch(List::isEmpty);
 
-        membership.onIdentity(new NodeIdentity(0, 0, CLUSTER, /* isFounding= */ false));
+        membership.setIdentity(new NodeIdentity(0, 0, CLUSTER, /* isFounding= */ false));
         assertThat(targets(membership, everywhere(members(0))).values())
                 .allMatch(wanted -> wanted.size() == 3);
     }
@@ -377,8 +378,8 @@ final class MembershipTest {
         for (int node = 1; node < 5; node++) {
             hear(membership, node, 10L * node, FIVE, EMPTY);
         }
-        membership.onGone(2, 1);
-        membership.onGone(3, 1);
+        membership.onNodeDown(2, 1);
+        membership.onNodeDown(3, 1);
         Map<Integer, List<Member>> targets = targets(membership, everywhere(members(0, 1, 2)));
         targets.forEach((id, target) -> {
             assertThat(target).hasSize(3).doesNotContain(new Member(3, 30));
@@ -393,7 +394,7 @@ final class MembershipTest {
             Membership membership, Map<Integer, List<Member>> voters) {
         Map<Integer, List<Member>> targets = new HashMap<>();
         for (int id = 0; id < LAYOUT.partitionCount(); id++) {
-            targets.put(id, membership.target(id, voters.getOrDefault(id, List.of())));
+            targets.put(id, membership.targetVoters(id, voters.getOrDefault(id, List.of())));
         }
         return targets;
     }

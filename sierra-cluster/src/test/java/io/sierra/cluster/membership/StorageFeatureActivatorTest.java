@@ -63,17 +63,17 @@ final class StorageFeatureActivatorTest {
         StorageFeatureActivator.Peers peers =
                 new StorageFeatureActivator.Peers() {
                     @Override
-                    public boolean isHeard(int node) {
+                    public boolean isReachable(int node) {
                         return !silent.contains(node);
                     }
 
                     @Override
-                    public void onKnowledge() {}
+                    public void announceFeatures() {}
                 };
         activator =
                 new StorageFeatureActivator(
                         membership, store, device, peers, TIMEOUT, () -> nowNanos);
-        activator.onStore();
+        activator.publishStoreFeatures();
     }
 
     @AfterEach
@@ -99,14 +99,14 @@ final class StorageFeatureActivatorTest {
                         "0.9",
                         ProtocolVersionRange.OWN,
                         knowledge);
-        membership.onHello(node, 1, hello);
-        activator.update();
+        membership.onHandshake(node, 1, hello);
+        activator.syncFeatures();
     }
 
     /** Simulates an attempt to append a tombstone; returns true if it may proceed. */
     private boolean attempt() {
         var _ = activator.request(ERASURES);
-        activator.update();
+        activator.syncFeatures();
         return activator.request(ERASURES);
     }
 
@@ -117,7 +117,7 @@ final class StorageFeatureActivatorTest {
         assertThat(store.features()).containsExactly(REPLICAS);
 
         assertThat(attempt()).isFalse();
-        assertThat(membership.knowledge()).isEqualTo(HAS);
+        assertThat(membership.announcedFeatures()).isEqualTo(HAS);
         hear(2, HAS);
         assertThat(attempt()).isFalse();
         hear(1, HAS);
@@ -164,16 +164,16 @@ final class StorageFeatureActivatorTest {
         hear(1, HAS);
 
         assertThat(store.features()).contains(ERASURES);
-        assertThat(membership.knowledge()).isEqualTo(HAS);
+        assertThat(membership.announcedFeatures()).isEqualTo(HAS);
     }
 
     @Test
     void featureThatTheStoreEnabledItself_isAnnounced() throws IOException {
         store.addFeature(FormatFeatures.COMPRESSED);
 
-        activator.update();
+        activator.syncFeatures();
 
-        assertThat(membership.knowledge().needed()).contains(FormatFeatures.COMPRESSED);
+        assertThat(membership.announcedFeatures().needed()).contains(FormatFeatures.COMPRESSED);
     }
 
     /** A new feature must wait until all nodes support it, as cells do in {@link CellPolicy}. */

@@ -47,9 +47,9 @@ final class TopologyAgreementTest {
                     CLUSTER,
                     false,
                     LAYOUT,
-                    membership.wanted(),
+                    membership.targetSize(),
                     membership.size(),
-                    membership.resize(),
+                    membership.resizeRequest(),
                     0,
                     new Handshake.Room(0, 0, /* isFull= */ false),
                     "",
@@ -57,24 +57,24 @@ final class TopologyAgreementTest {
                     "",
                     "",
                     ProtocolVersionRange.OWN,
-                    membership.knowledge());
+                    membership.announcedFeatures());
         }
 
         Future<Boolean> remove(int node) throws IOException {
             agreement.apply(planner().planRemoval(node, 2, VOTERS, _ -> true));
-            return agreement.outcomeOf(step -> !step.zones().containsKey(node));
+            return agreement.whenAgreed(step -> !step.zones().containsKey(node));
         }
 
         void update() {
-            ResizeRequest resize = membership.latestResize();
-            if (!resize.equals(membership.resize())) {
-                membership.onResize(resize, new Wanted(resize.nodeCount(), 3));
+            ResizeRequest resize = membership.latestResizeRequest();
+            if (!resize.equals(membership.resizeRequest())) {
+                membership.setResizeRequest(resize, new Wanted(resize.nodeCount(), 3));
             }
-            var _ = agreement.update();
+            var _ = agreement.adoptLatestTopology();
         }
 
         void receive(int node, byte[] hello) throws IOException {
-            var _ = membership.onHello(node, 1, agreement.decode(node, hello));
+            var _ = membership.onHandshake(node, 1, agreement.decodeHandshake(node, hello));
         }
     }
 
@@ -105,7 +105,7 @@ final class TopologyAgreementTest {
                 if (!from.equals(to)) {
                     to.receive(
                             nodes.indexOf(from),
-                            from.agreement.encode(from.hello(), NodeHealthReport.NONE));
+                            from.agreement.encodeHandshake(from.hello(), NodeHealthReport.NONE));
                     to.update();
                 }
             }
@@ -144,10 +144,10 @@ final class TopologyAgreementTest {
 
         Device disk = nodes.getLast().device;
         Membership restarted = TestNode.start(5, "", CLUSTER, disk).membership;
-        assertThat(restarted.latestResize().nodeCount()).isEqualTo(5);
-        assertThat(restarted.latestResize()).isGreaterThan(new ResizeRequest(1_000, 6));
-        assertThat(restarted.topology().nodesAt(4)).containsExactly(0, 1, 3, 4);
-        assertThat(restarted.topology().nodesAt(6)).containsExactly(0, 1, 2, 3, 4, 5);
+        assertThat(restarted.latestResizeRequest().nodeCount()).isEqualTo(5);
+        assertThat(restarted.latestResizeRequest()).isGreaterThan(new ResizeRequest(1_000, 6));
+        assertThat(restarted.topology().nodesForClusterSize(4)).containsExactly(0, 1, 3, 4);
+        assertThat(restarted.topology().nodesForClusterSize(6)).containsExactly(0, 1, 2, 3, 4, 5);
         assertThat(TestNode.start(5, "", new UUID(2, 2), disk).membership.topology())
                 .isEqualTo(Topology.NONE);
     }
@@ -156,14 +156,14 @@ final class TopologyAgreementTest {
     void concurrentRemovals_onlyTheOneThatTakesEffectSucceeds() throws IOException {
         Future<Boolean> ofFour = start("abcabc").remove(4);
         Future<Boolean> ofTwo = nodes.get(1).remove(2);
-        assertThat(nodes.getFirst().agreement.update()).isFalse();
+        assertThat(nodes.getFirst().agreement.adoptLatestTopology()).isFalse();
 
         gossipUntilSettled(nodes);
 
         assertThat(ofFour.resultNow()).isFalse();
         assertThat(ofTwo.resultNow()).isTrue();
         assertThat(nodes)
-                .extracting(node -> node.membership.topology().nodesAt(5))
+                .extracting(node -> node.membership.topology().nodesForClusterSize(5))
                 .containsOnly(List.of(0, 1, 3, 4, 5));
     }
 
@@ -172,7 +172,7 @@ final class TopologyAgreementTest {
         TestNode first = start("abcabc");
         TestNode crashed = nodes.removeLast();
         var _ = crashed.remove(1);
-        nodes.forEach(node -> node.membership.onGone(5, 1));
+        nodes.forEach(node -> node.membership.onNodeDown(5, 1));
         Future<Boolean> isRemoved = first.remove(2);
         gossipUntilSettled(nodes);
         assertThat(isRemoved.resultNow()).isTrue();
@@ -189,7 +189,7 @@ final class TopologyAgreementTest {
         Future<Boolean> isRemoved = first.remove(5);
         List<TestNode> half = nodes.subList(0, 3);
         gossipUntilSettled(half);
-        half.forEach(node -> List.of(3, 4, 5).forEach(gone -> node.membership.onGone(gone, 1)));
+        half.forEach(node -> List.of(3, 4, 5).forEach(gone -> node.membership.onNodeDown(gone, 1)));
         gossipUntilSettled(half);
 
         assertThat(isRemoved).isNotDone();
@@ -201,12 +201,12 @@ final class TopologyAgreementTest {
     }
 
     @Test
-    void removal_isRefusedWithAReason() throws IOException {
+    void removal_isRejectedWithAReason() throws IOException {
         TestNode first = start("      ");
         assertThatThrownBy(() -> first.planner().planRemoval(2, 2, VOTERS, _ -> false))
                 .isInstanceOf(NoLeaderException.class);
-        first.membership.onGone(1, 1);
-        first.membership.onGone(2, 1);
+        first.membership.onNodeDown(1, 1);
+        first.membership.onNodeDown(2, 1);
 
         assertThatThrownBy(() -> first.planner().planRemoval(2, 2, VOTERS, _ -> true))
                 .isNotInstanceOf(NoLeaderException.class)
@@ -220,7 +220,7 @@ final class TopologyAgreementTest {
     @Test
     void replicasMoveOneAtATime_andStayInDistinctZones_whileATargetIsDown() throws IOException {
         Membership membership = start("abcabc").membership;
-        membership.onGone(4, 1);
+        membership.onNodeDown(4, 1);
         for (int id = 0; id < LAYOUT.partitionCount(); id++) {
             List<Member> voters =
                     Objects.requireNonNull(membership.placement()).replicasOf(id).stream()
@@ -228,7 +228,7 @@ final class TopologyAgreementTest {
                             .map(node -> new Member(node, node))
                             .toList();
 
-            List<Member> target = membership.target(id, voters);
+            List<Member> target = membership.targetVoters(id, voters);
 
             assertThat(target)
                     .extracting(member -> member.node() % 3)

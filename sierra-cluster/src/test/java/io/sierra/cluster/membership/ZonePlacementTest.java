@@ -117,7 +117,7 @@ final class ZonePlacementTest {
                             .as("seed %d", seed)
                             .allMatch(row ->
                                     Set.copyOf(row).size() == last.replicationFactor()
-                                            && fits(row, last, last.zoneLimit()));
+                                            && fits(row, last, last.maxReplicasPerZone()));
                 });
     }
 
@@ -158,7 +158,8 @@ final class ZonePlacementTest {
                                             .filter(node -> (bits & (1 << node)) != 0)
                                             .toList())
                             .distinct()
-                            .filter(row -> row.size() == 3 && fits(row, step, step.zoneLimit()))
+                            .filter(row ->
+                                    row.size() == 3 && fits(row, step, step.maxReplicasPerZone()))
                             .toList();
             Stream<List<List<Integer>>> tables = Stream.of(List.of());
             for (int id = 0; id < before.size(); id++) {

@@ -125,7 +125,7 @@ public final class MembershipSimulation {
             if (isOneIn(2)) {
                 await(() ->
                         founder.installedClones > 0
-                                || founder.node().cluster.cloneService().mayHoldFiles());
+                                || founder.node().cluster.cloneService().mayHoldDonorFiles());
             }
             pause(400 * MILLI);
             founder.network = isOneIn(2) ? APART : MAIN;
@@ -335,12 +335,12 @@ public final class MembershipSimulation {
     }
 
     private static boolean names(SimulatedClusterNode node, SimulatedMachine outsider) {
-        return node.cluster.availability().duplicates().stream()
+        return node.cluster.availability().duplicateProcesses().stream()
                         .map(DuplicateNodeProcess::address)
                         .anyMatch((outsider.name + ":1")::equals)
                 || node.cluster.status().nodes().stream()
-                        .anyMatch(
-                                it -> it.clientAddress().equals(outsider.name) && !it.takesPart());
+                        .anyMatch(it ->
+                                it.clientAddress().equals(outsider.name) && !it.canParticipate());
     }
 
     private void passWithoutFence(long duration) {
@@ -367,7 +367,7 @@ public final class MembershipSimulation {
 
     static boolean isReplicated(SimulatedClusterNode node, List<SimulatedMachine> cluster) {
         ClusterStatus status = node.cluster.status();
-        return status.nodes().stream().filter(ClusterStatus.Member::takesPart).count()
+        return status.nodes().stream().filter(ClusterStatus.Member::canParticipate).count()
                         >= cluster.size()
                 && status.partitions().stream()
                         .allMatch(it ->
@@ -376,8 +376,8 @@ public final class MembershipSimulation {
                                         && it.voters().equals(it.wanted())
                                         && (!it.wanted().contains(node.self.node())
                                                 || node.table
-                                                        .viewOf(it.id())
-                                                        .isBegunBy(node.self)));
+                                                        .replicaStateOf(it.id())
+                                                        .isBootstrappedBy(node.self)));
     }
 
     private void await(BooleanSupplier condition) {

@@ -289,7 +289,7 @@ final class ReadBarrierSimulationTest {
 
         assertThat(site.time().now() - start).isBetween(50 * MILLI, 110 * MILLI);
         assertThat(follower().remote.reader().watermark(0)).isEqualTo(1);
-        assertThat(follower().remote.reader().isNear(0)).isFalse();
+        assertThat(follower().remote.reader().isLocal(0)).isFalse();
     }
 
     @Test

@@ -69,7 +69,7 @@ final class RestoredClusterTest {
         new RestoreStateFile(disk).update(_ -> state);
         Set<String> ofBackup = new HashSet<>(StoreMetadata.read(disk).features());
         ofBackup.addAll(List.of(features));
-        StoreMetadata.read(disk).with(ofBackup).write(disk);
+        StoreMetadata.read(disk).withFeatures(ofBackup).write(disk);
         var _ = restored.swapDisk(disk);
         restored.start();
         return restored;
@@ -83,7 +83,7 @@ final class RestoredClusterTest {
             site.pass(10 * SECOND);
             assertThat(append(restored, 0))
                     .isEqualTo(new AppendResult.Refused(new Failure.AwaitingReplicas(0)));
-            assertThat(restored.node().cluster.leaderConnectivity().hearsMajority()).isTrue();
+            assertThat(restored.node().cluster.leaderConnectivity().isMajorityReachable()).isTrue();
             restored.restart();
         }
     }
@@ -157,7 +157,7 @@ final class RestoredClusterTest {
         SimulatedMachine restored = restore(3);
         site.pass(5 * SECOND);
 
-        restored.node().restoreState().update(RestoreState::endingReplicaWait);
+        restored.node().restoreState().update(RestoreState::withReplicaWaitEnded);
 
         assertThat(append(restored, 0)).isInstanceOf(AppendResult.Appended.class);
         machines.get(1).start();
@@ -175,14 +175,16 @@ final class RestoredClusterTest {
         site.passUntil(() -> machines.stream().allMatch(RestoredClusterTest::hasEndedWait));
         late.kill();
 
-        restored.node().restoreState().update(state -> state.firingOldDeadlines().replacedAt(5));
+        restored.node()
+                .restoreState()
+                .update(state -> state.withOldDeadlinesEnabled().withReplacementTime(5));
         site.passUntil(() -> stateOf(machines.get(1)).isSealed());
         restored.kill();
         late.start();
 
-        site.passUntil(() -> stateOf(late).isSealed() && !stateOf(late).holdsDeadlines());
+        site.passUntil(() -> stateOf(late).isSealed() && !stateOf(late).areOldDeadlinesPaused());
         assertThat(append(late, 0)).isInstanceOf(AppendResult.Refused.class);
-        late.node().restoreState().update(RestoreState::unsealed);
+        late.node().restoreState().update(RestoreState::withSealRemoved);
         site.passUntil(() -> !stateOf(machines.get(1)).isSealed());
     }
 
@@ -210,9 +212,9 @@ final class RestoredClusterTest {
         try (var replica = site.open(disk, InstantSource.fixed(Instant.EPOCH))) {
             int bucketId = site.partitioning().bucketOf(partitionId);
             BucketStore bucket = replica.store().engine().bucket(bucketId);
-            var uncommitted = bucket.replicatedLogs().unconfirmed(partitionId);
+            var uncommitted = bucket.replicatedLogs().uncommittedEntries(partitionId);
             return uncommitted.isEmpty()
-                    ? bucket.watermark(partitionId).end()
+                    ? bucket.watermark(partitionId).endSequence()
                     : uncommitted.getLast().endSequence();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -136,11 +136,11 @@ final class SimulatedClusterNode {
     /** Ends the open segment, because only a store with a sealed segment is cloned. */
     void sealSegment() {
         BucketStore bucket = store.store().engine().bucket(0);
-        bucket.endSegmentSoon(bucket.segments() - 1);
+        bucket.requestSegmentRoll(bucket.segmentCount() - 1);
     }
 
     boolean hasSealedSegment() {
-        return store.store().engine().bucket(0).segments() > 1;
+        return store.store().engine().bucket(0).segmentCount() > 1;
     }
 
     private FailFastThreadGroup keep(List<ReplicaAgent> created) {
@@ -188,7 +188,7 @@ final class SimulatedClusterNode {
 
     private final class VirtualThread extends ClusterThread {
         @Override
-        public void repeat(Runnable task, long delayMillis) {
+        public void scheduleWithFixedDelay(Runnable task, long delayMillis) {
             every(delayMillis * MILLI, task);
         }
 
@@ -224,17 +224,17 @@ final class SimulatedClusterNode {
     }
 
     Future<Boolean> moveIntoCells() throws IOException {
-        return ((ClusterAdmin) cluster.topology()).beginMoveIntoCells();
+        return ((ClusterAdmin) cluster.topology()).beginCellMigration();
     }
 
     /** Appends an event as a client would. The result is complete after the append timeout. */
     Future<AppendResult> append(int partitionId) {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
-        Failure refusal =
+        Failure rejection =
                 cluster.writePath()
                         .offer(site.appendTo(partitionId, SimulatedSite.sinkOf(result::complete)));
-        if (refusal != null) {
-            result.complete(new AppendResult.Refused(refusal));
+        if (rejection != null) {
+            result.complete(new AppendResult.Refused(rejection));
         }
         wake();
         return result;

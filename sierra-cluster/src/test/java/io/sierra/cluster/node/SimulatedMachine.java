@@ -64,9 +64,10 @@ final class SimulatedMachine {
         try (ManuallySteppedReplica replica = site.open(disk, InstantSource.fixed(Instant.EPOCH))) {
             BucketStore bucket = replica.store().engine().buckets().getFirst().store();
             var _ =
-                    bucket.stage(
+                    bucket.stageAppend(
                             site.appendTo(0, SimulatedSite.sinkOf(_ -> {})),
-                            new BucketStore.Leader(1, /* nowMillis= */ 1, /* refusesNew= */ null));
+                            new BucketStore.Leader(
+                                    1, /* nowMillis= */ 1, /* newAppendRejection= */ null));
             bucket.write();
             bucket.sync();
         }

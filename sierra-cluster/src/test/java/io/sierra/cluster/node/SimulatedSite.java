@@ -84,7 +84,7 @@ record SimulatedSite(
     static AppendSink sinkOf(Consumer<AppendResult> receiver) {
         return new AppendSink() {
             @Override
-            public void completed(AppendRequest request, AppendResult result) {
+            public void onCompleted(AppendRequest request, AppendResult result) {
                 receiver.accept(result);
             }
 

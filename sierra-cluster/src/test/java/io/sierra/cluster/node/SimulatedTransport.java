@@ -87,7 +87,7 @@ final class SimulatedTransport implements PeerTransport {
 
     private void drop(SimulatedTransport peer) {
         links.remove(peer);
-        listener().onGone(peer.machine.index, peer.incarnation);
+        listener().onNodeDown(peer.machine.index, peer.incarnation);
     }
 
     @SuppressWarnings("ReferenceEquality") // each announcement is a new array
@@ -99,18 +99,18 @@ final class SimulatedTransport implements PeerTransport {
         link.heardAt = site.time().now();
         if (link.hello != peer.hello) {
             link.hello = peer.hello;
-            listener().onHello(peer.machine.index, peer.incarnation, peer.hello);
+            listener().onHandshake(peer.machine.index, peer.incarnation, peer.hello);
         }
     }
 
     @Override
-    public void announce(byte[] content) {
+    public void setHandshake(byte[] content) {
         hello = content;
         links.keySet().forEach(peer -> deliver(peer, () -> peer.receiveHello(this)));
     }
 
     @Override
-    public void select(int node, long process) {
+    public void selectIncarnation(int node, long process) {
         selected.put(node, process);
     }
 

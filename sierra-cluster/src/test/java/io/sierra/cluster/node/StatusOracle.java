@@ -4,7 +4,7 @@ import static io.sierra.cluster.node.SimulatedSite.SECOND;
 
 import io.sierra.cluster.membership.QuorumState;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.protocol.reply.AppendResult;
 import java.util.ArrayList;
@@ -74,7 +74,7 @@ final class StatusOracle {
                     hasCommitted = true;
                 } else {
                     site.note("%s, partition %d: %s", node, id, appends.get(i).get(id).resultNow());
-                    site.note("%s, partition %d: %s", node, id, node.table.viewOf(id));
+                    site.note("%s, partition %d: %s", node, id, node.table.replicaStateOf(id));
                 }
                 checkNodes(node, reachable);
                 checkPartition(node, id, hasCommitted, reachable);
@@ -88,7 +88,7 @@ final class StatusOracle {
             SimulatedClusterNode node, List<SimulatedClusterNode> reachable) {
         List<String> shown =
                 node.cluster.status().nodes().stream()
-                        .filter(ClusterStatus.Member::takesPart)
+                        .filter(ClusterStatus.Member::canParticipate)
                         .map(ClusterStatus.Member::clientAddress)
                         .sorted()
                         .toList();
@@ -102,7 +102,7 @@ final class StatusOracle {
             boolean hasCommitted,
             List<SimulatedClusterNode> reachable) {
         int leader = node.cluster.status().partitions().get(id).leader();
-        QuorumState quorum = node.cluster.availability().quorums().get(id);
+        QuorumState quorum = node.cluster.availability().quorumStates().get(id);
         String shown =
                 "%s shows partition %d with leader %d and quorum %s"
                         .formatted(node, id, leader, quorum);
@@ -116,10 +116,10 @@ final class StatusOracle {
         require(leader < 0 && quorum != QuorumState.PRESENT, "%s, but an append fails", shown);
         List<Member> voters =
                 reachable.stream()
-                        .filter(it -> it.remote.known().isHere(id))
-                        .map(it -> it.table.viewOf(id))
-                        .max(Comparator.comparingLong(ReplicaStateSnapshot::configurationIndex))
-                        .map(ReplicaStateSnapshot::voters)
+                        .filter(it -> it.remote.metadataCache().isLocalVoter(id))
+                        .map(it -> it.table.replicaStateOf(id))
+                        .max(Comparator.comparingLong(ReplicaStateView::configurationIndex))
+                        .map(ReplicaStateView::voters)
                         .orElse(List.of());
         long replaced = voters.stream().filter(voter -> isReplaced(voter, reachable)).count();
         boolean isLost = !voters.isEmpty() && 2 * replaced >= voters.size();

@@ -58,7 +58,7 @@ final class ControlServiceTest {
         }
 
         @Override
-        public long agedEnd(int partitionId, Duration age) {
+        public long endSequenceOlderThan(int partitionId, Duration age) {
             handled.add(partitionId + " " + age);
             return 7;
         }
@@ -88,7 +88,7 @@ final class ControlServiceTest {
             remotes.add(remote);
             services.add(new ControlService(node, remote, this::send, new RecordingHandler()));
         }
-        MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
+        MessageWriter metadata = new MessageWriter(1).writeTypeCode(MessageKinds.METADATA);
         for (int id = 0; id < 2; id++) {
             new PartitionMetadata(id, 1, 1025, 1, 1, 0, List.of(1)).write(metadata);
         }
@@ -98,7 +98,7 @@ final class ControlServiceTest {
     private boolean send(int node, byte[] message) {
         String hex = HexFormat.of().formatHex(message);
         messages.add(hex.substring(0, 2) + " " + hex.substring(18));
-        if (message[0] == MessageKinds.READ && ControlService.handles(message)) {
+        if (message[0] == MessageKinds.READ && ControlService.isControlRequest(message)) {
             services.get(node).onRequest(1 - node, message);
         } else {
             remotes.get(node).onMessage(1 - node, message);
@@ -119,8 +119,9 @@ final class ControlServiceTest {
 
     @Test
     void erasureProgress_hasTheReleasedBytes() throws IOException {
-        assertThat(client().erasuresOn(1, List.of(5L, 300L), StreamId.of("s"))).isEqualTo(PROGRESS);
-        assertThat(client().erasuresOn(1, List.of(), null)).isEqualTo(PROGRESS);
+        assertThat(client().fetchEraseStatus(1, List.of(5L, 300L), StreamId.of("s")))
+                .isEqualTo(PROGRESS);
+        assertThat(client().fetchEraseStatus(1, List.of(), null)).isEqualTo(PROGRESS);
 
         String response = "3e 010203ac02037768790000000000000000";
         assertThat(messages)
@@ -132,7 +133,7 @@ final class ControlServiceTest {
     void erasureProgress_ofALaggingNode_failsWithItsReason() {
         isLagging = true;
 
-        assertThatThrownBy(() -> client().erasuresOn(1, List.of(), null)).hasMessage("lag");
+        assertThatThrownBy(() -> client().fetchEraseStatus(1, List.of(), null)).hasMessage("lag");
         assertThat(messages).startsWith("3d 0a0000", "3e 02036c6167");
     }
 
@@ -146,7 +147,7 @@ final class ControlServiceTest {
 
     @Test
     void agedEnd_hasTheReleasedBytes() {
-        assertThat(client().agedEnd(1, Duration.ofMillis(300))).isEqualTo(7);
+        assertThat(client().endSequenceOlderThan(1, Duration.ofMillis(300))).isEqualTo(7);
 
         assertThat(messages).containsExactly("3d 1401ac02", "3e 010700000000000000");
         assertThat(handled).containsExactly("1 PT0.3S");
@@ -154,7 +155,7 @@ final class ControlServiceTest {
 
     @Test
     void agedEnd_ofAnOfflinePartition_isZero() {
-        assertThat(client().agedEnd(OFFLINE_PARTITION, Duration.ofDays(1))).isZero();
+        assertThat(client().endSequenceOlderThan(OFFLINE_PARTITION, Duration.ofDays(1))).isZero();
 
         assertThat(messages).hasSize(2);
         assertThat(handled).isEmpty();
@@ -162,14 +163,14 @@ final class ControlServiceTest {
 
     @Test
     void clockJump_hasTheReleasedBytes() {
-        assertThat(client().clockJumpOn(1)).isEqualTo(-2);
+        assertThat(client().fetchClockJumpMillis(1)).isEqualTo(-2);
 
         assertThat(messages).containsExactly("3d 1b", "3e 01feffffffffffffff");
     }
 
     @Test
     void requestToOwnNode_sendsNoMessage() throws IOException {
-        assertThat(client().erasuresOn(0, List.of(), null)).isEqualTo(PROGRESS);
+        assertThat(client().fetchEraseStatus(0, List.of(), null)).isEqualTo(PROGRESS);
 
         assertThat(messages).isEmpty();
     }
@@ -178,7 +179,7 @@ final class ControlServiceTest {
     void requestToAClosedService_isRejected() {
         services.getLast().close();
 
-        assertThat(client().clockJumpOn(1)).isZero();
+        assertThat(client().fetchClockJumpMillis(1)).isZero();
         assertThat(messages.getLast()).startsWith("3e 02");
     }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
@@ -69,11 +69,11 @@ final class ForwardedReadsTest {
         stores.add(store);
         List<Member> voters = List.of(new Member(0, 1), new Member(1, 1));
         ReplicaStateTable table = new ReplicaStateTable(2);
-        table.setView(
+        table.setReplicaState(
                 0,
-                new ReplicaStateSnapshot(
+                new ReplicaStateView(
                         null, 1, 1, 1, 1, voters, 1, /* lag= */ 0, /* conflict= */ null));
-        table.setView(1, table.viewOf(0));
+        table.setReplicaState(1, table.replicaStateOf(0));
         nodes.add(
                 new RemoteReadManager(
                         voters.get(node),
@@ -134,12 +134,14 @@ final class ForwardedReadsTest {
     }
 
     private PartitionMetadataCache known() {
-        return nodes.getFirst().known();
+        return nodes.getFirst().metadataCache();
     }
 
     private Route routeAt(long seconds) {
-        var _ = known().offline().review(PARTITION, true, TimeUnit.SECONDS.toNanos(seconds));
-        return known().routeOf(PARTITION);
+        var _ =
+                known().offlineReplicaRoutes()
+                        .checkNeedsPolling(PARTITION, true, TimeUnit.SECONDS.toNanos(seconds));
+        return known().readRouteOf(PARTITION);
     }
 
     private static List<Long> scan(NodeReader reader, ScanRange range, long count)
@@ -159,7 +161,7 @@ final class ForwardedReadsTest {
     void corruptFrame_isReadFromAnotherReplica_withoutDuplicates() throws IOException {
         corrupt(0, 2);
 
-        assertThatThrownBy(() -> scan(reader().nearby(), ALL, 9))
+        assertThatThrownBy(() -> scan(reader().localOnly(), ALL, 9))
                 .isInstanceOf(WouldBlockException.class);
         for (int count = 1; count <= 5; count++) {
             assertThat(scan(reader(), ALL, count))
@@ -210,15 +212,15 @@ final class ForwardedReadsTest {
     void healedReplica_servesReadsOnceItHasCaughtUp() throws IOException {
         assertThat(routeAt(0)).isEqualTo(Route.ONLINE);
         isOffline = true;
-        assertThat(reader().isNear(PARTITION)).isFalse();
+        assertThat(reader().isLocal(PARTITION)).isFalse();
         assertThat(routeAt(1)).isEqualTo(Route.FORWARDED);
         for (int version = 5; version < 11; version++) {
             ids.add(append(1, version, null));
         }
-        assertThat(new RemoteCommitPositionFinder(nodes.getFirst()).raiseEndFrom(1, PARTITION))
+        assertThat(new RemoteCommitPositionFinder(nodes.getFirst()).tryAdvanceEndFrom(1, PARTITION))
                 .isTrue();
         assertThat(scan(reader(), ALL, 99)).hasSize(11);
-        assertThat(known().isHere(PARTITION)).isTrue();
+        assertThat(known().isLocalVoter(PARTITION)).isTrue();
 
         isOffline = false;
         assertThat(routeAt(2)).isEqualTo(Route.ONLINE);
@@ -226,14 +228,14 @@ final class ForwardedReadsTest {
         for (int version = 5; version < 11; version++) {
             var _ = append(0, version, ids.get(version));
         }
-        assertThat(scan(reader().nearby(), ALL, 99)).hasSize(11);
+        assertThat(scan(reader().localOnly(), ALL, 99)).hasSize(11);
     }
 
     @Test
     void replicaThatStartsOffline_isForwardedOnlyWhileAnotherReplicaResponds() {
         isOffline = true;
         assertThat(routeAt(0)).isEqualTo(Route.PENDING);
-        known().offline().onSources(PARTITION, List.of(1), 0);
+        known().offlineReplicaRoutes().onIntactReplicas(PARTITION, List.of(1), 0);
         assertThat(routeAt(4)).isEqualTo(Route.FORWARDED);
         assertThat(routeAt(5)).isEqualTo(Route.FAILED);
     }
@@ -242,10 +244,10 @@ final class ForwardedReadsTest {
     void eventFoundBeyondTheKnownEnd_wakesTheSubscriptions() throws IOException {
         List<Integer> advanced = new ArrayList<>();
         nodes.getFirst()
-                .listen(
+                .setListener(
                         new RemoteReadManager.Listener() {
                             @Override
-                            public void onEnd(int partitionId) {
+                            public void onEndAdvanced(int partitionId) {
                                 advanced.add(partitionId);
                             }
                         });
@@ -253,7 +255,7 @@ final class ForwardedReadsTest {
         isOffline = true;
 
         assertThat(reader().get(append(1, 5, null), _ -> true)).isTrue();
-        nodes.getFirst().onEnd(PARTITION, 6);
+        nodes.getFirst().onCommittedEnd(PARTITION, 6);
 
         assertThat(advanced).containsExactly(PARTITION);
     }
@@ -261,8 +263,8 @@ final class ForwardedReadsTest {
     @Test
     void searchWithoutMatch_succeedsWhileEachNodeHasAnotherPartitionOffline() throws IOException {
         assertThat(routeAt(0)).isEqualTo(Route.ONLINE);
-        stores.get(0).engine().reportDamage(PARTITION, "a bad sector");
-        stores.get(1).engine().reportDamage(1 - PARTITION, "a bad sector");
+        stores.get(0).engine().reportCorruption(PARTITION, "a bad sector");
+        stores.get(1).engine().reportCorruption(1 - PARTITION, "a bad sector");
 
         long[] ends = reader().watermarks(OPTIONS.partitioning());
         assertThat(reader().hasStream(StreamId.of("absent"), ends)).isFalse();

@@ -10,8 +10,8 @@ import io.sierra.backup.repair.RepairPlanner;
 import io.sierra.backup.restore.RestoreSettings;
 import io.sierra.cluster.TestCluster;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.cluster.transport.MessageKinds;
@@ -90,27 +90,27 @@ final class MovedPartitionEraserTest {
             assertThat(isTrim ? store.trim(PERSON, 1) : store.erase(PERSON, 0, 0)).isOne();
             append(store, "Later");
         }
-        MemoryDevice damaged = withoutTombstones(disk.copy());
-        try (EventStore second = EventStore.open(damaged.copy(), options);
-                EventStore own = EventStore.open(damaged, options.withEraseDelayMillis(0));
+        MemoryDevice corrupted = withoutTombstones(disk.copy());
+        try (EventStore second = EventStore.open(corrupted.copy(), options);
+                EventStore own = EventStore.open(corrupted, options.withEraseDelayMillis(0));
                 EventStore intact = EventStore.open(disk.copy(), options)) {
             List<Member> voters = List.of(new Member(0, 0), new Member(1, 1), new Member(2, 2));
             ReplicaStateTable table = new ReplicaStateTable(1);
-            table.setView(
+            table.setReplicaState(
                     0,
-                    new ReplicaStateSnapshot(
+                    new ReplicaStateView(
                             null, 1025, 1, 4, 4, voters, 1, /* lag= */ 0, /* conflict= */ null));
             List.of(own, second, intact).forEach(it -> nodes.add(node(nodes.size(), it, table)));
             assertThat(readableVersions(own)).containsExactly(0L, 1L, 2L);
 
-            new MovedPartitionEraser(own.engine(), nodes.getFirst()).followErasures();
+            new MovedPartitionEraser(own.engine(), nodes.getFirst()).fetchAndApplyTombstones();
 
             assertThat(readableVersions(own)).containsExactly(1L, 2L);
             own.eraseWhatIsDue();
             TestCluster.await("compaction", () -> own.eraseStatus(null).waiting() == 0);
             nodes.forEach(RemoteReadManager::close);
         }
-        try (EventStore restarted = EventStore.open(damaged.copy(), options)) {
+        try (EventStore restarted = EventStore.open(corrupted.copy(), options)) {
             assertThat(readableVersions(restarted)).containsExactly(1L, 2L);
         }
     }
@@ -130,9 +130,9 @@ final class MovedPartitionEraserTest {
         Instant now = Instant.ofEpochSecond(1_800_000_000L);
         try (StoreFiles files = StoreFiles.open(disk)) {
             SegmentFile segment = files.segments(0).getFirst();
-            try (FrameWalk frames = files.walk(segment, _ -> {})) {
+            try (FrameWalk frames = files.walkFrames(segment, _ -> {})) {
                 while (frames.nextValid()) {
-                    if (Tombstone.in(frames.frame()) != null) {
+                    if (Tombstone.readFrom(frames.frame()) != null) {
                         long body = frames.frame().fileOffset() + FrameLayout.HEADER_LENGTH;
                         var _ = disk.flipBits(segment.id().dataFile(), body, 1);
                     }
@@ -141,7 +141,7 @@ final class MovedPartitionEraserTest {
             var plan = RepairPlanner.plan(files, Optional.empty(), Optional.of(now), _ -> {});
             HistoryIdFile.LOSS.create(disk);
             var _ =
-                    RepairExecutor.carryOut(
+                    RepairExecutor.execute(
                             files, plan, now, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         return disk.copy();
@@ -162,13 +162,13 @@ final class MovedPartitionEraserTest {
             own.engine().addFeature(FormatFeatures.ERASURES);
             nodes.add(node(0, own, new ReplicaStateTable(1)));
             nodes.add(node(1, others, new ReplicaStateTable(1)));
-            MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
+            MessageWriter metadata = new MessageWriter(1).writeTypeCode(MessageKinds.METADATA);
             new PartitionMetadata(0, 1, 1025, 1, 2L * count, 2L * count, List.of(1))
                     .write(metadata);
             nodes.getFirst().onMessage(1, metadata.toBytes());
             MovedPartitionEraser copies = new MovedPartitionEraser(own.engine(), nodes.getFirst());
 
-            assertThatThrownBy(() -> copies.followErasures(0, 2L * count))
+            assertThatThrownBy(() -> copies.fetchAndApplyTombstones(0, 2L * count))
                     .hasMessageContaining("must first make room");
 
             TestCluster.await("all erasures apply", () -> isAllErasedAfterFetch(own, copies));
@@ -178,7 +178,7 @@ final class MovedPartitionEraserTest {
 
     private static boolean isAllErasedAfterFetch(EventStore store, MovedPartitionEraser copies) {
         try {
-            copies.followErasures();
+            copies.fetchAndApplyTombstones();
             store.eraseWhatIsDue();
             return readableVersions(store).isEmpty();
         } catch (IOException e) {
@@ -207,22 +207,22 @@ final class MovedPartitionEraserTest {
             assertThat(others.erase(PERSON, 0, Long.MAX_VALUE)).isEqualTo(2);
 
             ReplicaStateTable table = new ReplicaStateTable(1);
-            table.setView(
+            table.setReplicaState(
                     0,
-                    new ReplicaStateSnapshot(
+                    new ReplicaStateView(
                             null, 1025, 1, 2, 2, List.of(), 1, 0, new Conflict(0, 1, 2)));
             nodes.add(node(0, own, table));
             nodes.add(node(1, others, new ReplicaStateTable(1)));
-            MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
+            MessageWriter metadata = new MessageWriter(1).writeTypeCode(MessageKinds.METADATA);
             new PartitionMetadata(0, 1, 1025, 1, 3, 3, List.of(1)).write(metadata);
             nodes.getFirst().onMessage(1, metadata.toBytes());
 
             MovedPartitionEraser copies = new MovedPartitionEraser(own.engine(), nodes.getFirst());
-            assertThatThrownBy(() -> copies.followErasures(0, 3))
+            assertThatThrownBy(() -> copies.fetchAndApplyTombstones(0, 3))
                     .as("files that older releases would misread")
                     .hasMessageContaining("has not received");
             own.engine().addFeature(FormatFeatures.ERASURES);
-            copies.followErasures();
+            copies.fetchAndApplyTombstones();
 
             List<Boolean> erased = new ArrayList<>();
             own.scanStream(

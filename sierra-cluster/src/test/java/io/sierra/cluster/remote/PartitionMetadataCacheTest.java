@@ -3,8 +3,8 @@ package io.sierra.cluster.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -24,15 +24,15 @@ final class PartitionMetadataCacheTest {
     private final PartitionMetadataCache known =
             new PartitionMetadataCache(SELF, table, 1, _ -> null);
 
-    private void show(long configurationIndex, long confirmedIndex, int... voters) {
+    private void show(long configurationIndex, long committedIndex, int... voters) {
         List<Member> members = IntStream.of(voters).mapToObj(node -> new Member(node, 7)).toList();
-        table.setView(
+        table.setReplicaState(
                 PARTITION,
-                new ReplicaStateSnapshot(
+                new ReplicaStateView(
                         null,
                         1025,
                         configurationIndex,
-                        confirmedIndex,
+                        committedIndex,
                         9,
                         members,
                         1,
@@ -50,31 +50,31 @@ final class PartitionMetadataCacheTest {
     @Test
     void partitionMovingAway_isLocalUntilTheRemovalIsCommitted() {
         show(3, 5, 0, 1, 2);
-        assertThat(known.isHere(PARTITION)).isTrue();
+        assertThat(known.isLocalVoter(PARTITION)).isTrue();
         show(8, 6, 1, 2, 3);
-        assertThat(known.isHere(PARTITION)).as("the list is not confirmed").isTrue();
+        assertThat(known.isLocalVoter(PARTITION)).as("the list is not confirmed").isTrue();
         tell(8, 1, 2, 3);
-        assertThat(known.isHere(PARTITION)).isFalse();
-        assertThat(known.isKnown(PARTITION)).isTrue();
+        assertThat(known.isLocalVoter(PARTITION)).isFalse();
+        assertThat(known.isEndKnown(PARTITION)).isTrue();
     }
 
     @Test // rule M5 in replication.md
     void earlierIncarnationOfThisNode_isNotShownAsVoter() {
         show(3, 5, 0, 1, 2);
-        assertThat(known.voterNodesOf(known.viewOf(PARTITION))).containsExactly(0, 1, 2);
+        assertThat(known.voterNodesOf(known.replicaStateOf(PARTITION))).containsExactly(0, 1, 2);
 
         known.beginIncarnation(new Member(SELF.node(), SELF.incarnation() + 1));
 
-        assertThat(known.voterNodesOf(known.viewOf(PARTITION))).containsExactly(1, 2);
+        assertThat(known.voterNodesOf(known.replicaStateOf(PARTITION))).containsExactly(1, 2);
     }
 
     /** The missing entry may be a tombstone. */
     @Test
     void cloneThatEndsWithAnUncommittedConfiguration_isNotLocalWhileItLags() {
         List<Member> voters = List.of(new Member(1, 7), new Member(2, 7));
-        table.setView(
+        table.setReplicaState(
                 PARTITION,
-                new ReplicaStateSnapshot(
+                new ReplicaStateView(
                         voters.getFirst(),
                         1025,
                         9,
@@ -85,18 +85,18 @@ final class PartitionMetadataCacheTest {
                         /* lag= */ 1,
                         /* conflict= */ null));
 
-        assertThat(known.isHere(PARTITION)).isFalse();
-        assertThat(known.isKnown(PARTITION)).isFalse();
+        assertThat(known.isLocalVoter(PARTITION)).isFalse();
+        assertThat(known.isEndKnown(PARTITION)).isFalse();
     }
 
     @Test
     void voterOfAConfigurationThatWasNeverCommitted_isNotLocal() {
         show(9, 8, 0, 1, 2, 3);
-        assertThat(known.isHere(PARTITION)).isTrue();
+        assertThat(known.isLocalVoter(PARTITION)).isTrue();
 
         known.onMetadata(new PartitionMetadata(PARTITION, 1, 2049, 4, 8, 5, List.of(1, 2, 3)));
 
-        assertThat(known.isHere(PARTITION)).isFalse();
+        assertThat(known.isLocalVoter(PARTITION)).isFalse();
         assertThat(known.leaderOf(PARTITION)).isEqualTo(1);
     }
 
@@ -112,19 +112,19 @@ final class PartitionMetadataCacheTest {
 
     @Test
     void partiallyCopiedPartition_isNotLocal() {
-        assertThat(known.isKnown(PARTITION)).isFalse();
+        assertThat(known.isEndKnown(PARTITION)).isFalse();
         show(3, 3, 1, 2);
-        assertThat(known.isKnown(PARTITION)).isFalse();
+        assertThat(known.isEndKnown(PARTITION)).isFalse();
         tell(8, 1, 2, 3);
         show(4, 3, 1, 2, 3);
-        assertThat(known.isHere(PARTITION)).isFalse();
+        assertThat(known.isLocalVoter(PARTITION)).isFalse();
     }
 
     /** Shows the log of a voter after a restart, before any leader has been heard. */
     private void showRestarted() {
-        table.setView(
+        table.setReplicaState(
                 PARTITION,
-                new ReplicaStateSnapshot(
+                new ReplicaStateView(
                         null, 1025, 3, 5, 5, List.of(SELF), 0, /* lag= */ 0, /* conflict= */ null));
     }
 
@@ -140,49 +140,49 @@ final class PartitionMetadataCacheTest {
         try (Device device = FileDevice.open(directory)) {
             show(3, 5, 0, 1, 2);
             tell(8, 1, 2, 3);
-            known.review(System.nanoTime());
-            known.removed().save(device, cluster);
+            known.expireStaleMetadata(System.nanoTime());
+            known.removedReplicas().save(device, cluster);
 
             showRestarted();
             PartitionMetadataCache restarted =
                     new PartitionMetadataCache(SELF, table, 1, _ -> null);
-            restarted.removed().load(device, new UUID(2, 2));
-            assertThat(restarted.isHere(PARTITION)).as("in another cluster").isTrue();
-            restarted.removed().load(device, cluster);
+            restarted.removedReplicas().load(device, new UUID(2, 2));
+            assertThat(restarted.isLocalVoter(PARTITION)).as("in another cluster").isTrue();
+            restarted.removedReplicas().load(device, cluster);
             restarted.onLeaderless(fromVoter(2, 1025, 6));
-            assertThat(restarted.isKnown(PARTITION)).isFalse();
-            assertThat(restarted.isUnconfirmed(PARTITION)).isFalse();
+            assertThat(restarted.isEndKnown(PARTITION)).isFalse();
+            assertThat(restarted.isLocalReplicaUnconfirmed(PARTITION)).isFalse();
 
             show(9, 9, 0, 1, 2, 3);
-            restarted.review(System.nanoTime());
-            assertThat(restarted.isHere(PARTITION)).isTrue();
-            assertThat(restarted.removed().of(PARTITION)).isNull();
+            restarted.expireStaleMetadata(System.nanoTime());
+            assertThat(restarted.isLocalVoter(PARTITION)).isTrue();
+            assertThat(restarted.removedReplicas().removalOf(PARTITION)).isNull();
         }
     }
 
     @Test
     void unassignedReplicaWithoutRemoval_isUnconfirmedUntilItHearsALeader() {
-        known.assignBy(_ -> false);
+        known.setAssignmentPredicate(_ -> false);
         showRestarted();
-        known.review(System.nanoTime());
-        assertThat(known.isUnconfirmed(PARTITION)).isTrue();
-        assertThat(known.isKnown(PARTITION)).isFalse();
+        known.expireStaleMetadata(System.nanoTime());
+        assertThat(known.isLocalReplicaUnconfirmed(PARTITION)).isTrue();
+        assertThat(known.isEndKnown(PARTITION)).isFalse();
         assertThat(known.isLeftOut(PARTITION)).as("the replica still votes").isFalse();
-        assertThat(known.removed().of(PARTITION)).isNull();
+        assertThat(known.removedReplicas().removalOf(PARTITION)).isNull();
 
         show(3, 5, 0, 1, 2);
-        assertThat(known.isHere(PARTITION)).isTrue();
+        assertThat(known.isLocalVoter(PARTITION)).isTrue();
     }
 
     @Test
     void unconfirmedReplica_isGivenUpOnlyForALaterConfiguration() {
-        known.assignBy(_ -> false);
+        known.setAssignmentPredicate(_ -> false);
         showRestarted();
         known.onLeaderless(fromVoter(2, 1025, 2));
-        assertThat(known.isKnown(PARTITION)).isFalse();
+        assertThat(known.isEndKnown(PARTITION)).isFalse();
 
         known.onLeaderless(fromVoter(2, 9999, 8));
-        assertThat(known.isKnown(PARTITION)).isTrue();
+        assertThat(known.isEndKnown(PARTITION)).isTrue();
         assertThat(known.isLeftOut(PARTITION)).isTrue();
         assertThat(known.leaderOf(PARTITION)).isEqualTo(ReplicaStateTable.NOBODY);
 
@@ -199,7 +199,7 @@ final class PartitionMetadataCacheTest {
         assertThat(known.leaderOf(PARTITION)).isEqualTo(ReplicaStateTable.NOBODY);
 
         tell(8, 1, 2, 3);
-        known.review(System.nanoTime() + TimeUnit.SECONDS.toNanos(5));
+        known.expireStaleMetadata(System.nanoTime() + TimeUnit.SECONDS.toNanos(5));
         assertThat(known.leaderOf(PARTITION)).isEqualTo(ReplicaStateTable.NOBODY);
         assertThat(known.isOutdated(PARTITION)).isTrue();
     }

@@ -113,10 +113,11 @@ final class ReadRequestTest {
 
     @Test
     void responses_roundTrip() {
-        MessageWriter found = new MessageWriter(1).code(ReadResponse.FOUND);
+        MessageWriter found = new MessageWriter(1).writeTypeCode(ReadResponse.FOUND);
         EventPage.write(new FakeEvent(1, 2, "s", "payload"), found);
-        ReadResponse.endFound(found, -1);
-        MessageWriter unavailable = new MessageWriter(1).code(ReadResponse.UNAVAILABLE).text("why");
+        ReadResponse.finishFoundResponse(found, -1);
+        MessageWriter unavailable =
+                new MessageWriter(1).writeTypeCode(ReadResponse.UNAVAILABLE).writeString("why");
 
         assertThat(ReadResponse.read(new MessageReader(unavailable.toBytes())))
                 .isEqualTo(new ReadResponse.Unavailable("why"));

@@ -110,7 +110,7 @@ final class RemoteReadManagerTest {
     }
 
     private void announcePartitions() {
-        MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
+        MessageWriter metadata = new MessageWriter(1).writeTypeCode(MessageKinds.METADATA);
         for (int id = 0; id < OPTIONS.partitioning().partitionCount(); id++) {
             long end = id == partitionId ? EVENTS : 0;
             new PartitionMetadata(id, 1, 1025, 1, EVENTS, end, List.of(1, 2)).write(metadata);
@@ -138,8 +138,8 @@ final class RemoteReadManagerTest {
         if (from == 0) {
             questions.incrementAndGet();
             MessageReader in = new MessageReader(message);
-            if (in.code() == MessageKinds.READ) {
-                var _ = in.int64(); // the request number
+            if (in.readTypeCode() == MessageKinds.READ) {
+                var _ = in.readLong(); // the request number
                 sent.add(ReadRequest.read(in));
             }
         } else if (areSlow) {
@@ -173,7 +173,7 @@ final class RemoteReadManagerTest {
     void readThatTakesOverASecond_isNotRestartedForever() throws IOException {
         timeout = Duration.ofSeconds(20);
         nodes.set(0, open(0, stores.getFirst())).close();
-        MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
+        MessageWriter metadata = new MessageWriter(1).writeTypeCode(MessageKinds.METADATA);
         new PartitionMetadata(partitionId, 1, 1025, 1, EVENTS, EVENTS, List.of(1)).write(metadata);
         nodes.getFirst().onMessage(1, metadata.toBytes());
         areSlow = true;
@@ -344,8 +344,8 @@ final class RemoteReadManagerTest {
 
     @Test
     void localOnlyReader_throwsForRemotePartition() {
-        assertThat(reader().isNear(partitionId)).isFalse();
-        assertThatThrownBy(() -> reader().nearby().get(ids.getLast(), _ -> true))
+        assertThat(reader().isLocal(partitionId)).isFalse();
+        assertThatThrownBy(() -> reader().localOnly().get(ids.getLast(), _ -> true))
                 .isInstanceOf(WouldBlockException.class);
     }
 
@@ -384,7 +384,7 @@ final class RemoteReadManagerTest {
             AppendResult.Appended appended = (AppendResult.Appended) stores.getLast().append(event);
             ids.add(appended.events().getFirst().id());
         }
-        nodes.getFirst().onEnd(partitionId, EVENTS + 2);
+        nodes.getFirst().onCommittedEnd(partitionId, EVENTS + 2);
         return value;
     }
 
@@ -401,7 +401,7 @@ final class RemoteReadManagerTest {
     }
 
     @Test
-    void largeEvent_whileAnotherIsUnsent_isRefusedUntilThatIsReleased() throws Exception {
+    void largeEvent_whileAnotherIsUnsent_isRejectedUntilThatIsReleased() throws Exception {
         byte[] value = appendLargeEvents();
         try (StoredBytes _ = keepLargeValue()) {
             assertThatThrownBy(this::keepLargeValue)
@@ -440,7 +440,7 @@ final class RemoteReadManagerTest {
     }
 
     private List<Long> readPrefetched(long first, long last, long end) throws IOException {
-        NodeReader batching = reader().batching();
+        NodeReader batching = reader().withBatching();
         batching.prefetch(Stream.of(PartitionScan.of(partitionId, 0, end)), 10, IndexQuery.ALL);
         List<Long> sequences = new ArrayList<>();
         assertThat(
@@ -470,7 +470,7 @@ final class RemoteReadManagerTest {
                             new byte[0]));
         }
         long[] ends = full.engine().reader().watermarks(full.partitioning());
-        NodeReader batching = reader().batching();
+        NodeReader batching = reader().withBatching();
         batching.prefetch(
                 IntStream.range(0, ends.length)
                         .mapToObj(id -> PartitionScan.of(id, ends[id] - 3, ends[id])),
@@ -500,9 +500,9 @@ final class RemoteReadManagerTest {
 
     @Test
     void handedOverPrefetch_servesTheNextReply_unlessTheWatermarkHasChanged() throws IOException {
-        NodeReader first = reader().batching();
+        NodeReader first = reader().withBatching();
         first.prefetch(Stream.of(PartitionScan.of(partitionId, 0, 100)), 10, IndexQuery.ALL);
-        NodeReader second = Objects.requireNonNull(first.handOverPrefetched());
+        NodeReader second = Objects.requireNonNull(first.transferPrefetchedEvents());
         List<Long> sequences = new ArrayList<>();
         EventVisitor visitor = event -> sequences.add(event.partitionSequence());
 
@@ -514,7 +514,7 @@ final class RemoteReadManagerTest {
         second.scanPartition(partitionId, 5, 6, 2, 101, visitor);
         assertThat(sent).hasSize(2);
         assertThat(sequences).containsExactly(3L, 4L, 5L, 6L);
-        assertThat(first.handOverPrefetched()).isNull();
+        assertThat(first.transferPrefetchedEvents()).isNull();
     }
 
     @Test
@@ -542,7 +542,7 @@ final class RemoteReadManagerTest {
         var _ = reader().scanPartition(partitionId, back, 1, end, visitor);
         assertThat(sequences).containsExactly(end - 1, EVENTS - 1L);
 
-        NodeReader batching = reader().batching();
+        NodeReader batching = reader().withBatching();
         batching.prefetch(
                 Stream.of(PartitionScan.of(partitionId, EVENTS, end)), 10, IndexQuery.ALL);
         for (NodeReader each : List.of(reader(), batching)) {
@@ -556,7 +556,7 @@ final class RemoteReadManagerTest {
                                     ScanSkipPolicy.NONE.withBudget(skips),
                                     visitor))
                     .isEqualTo(EVENTS + ScanSkipBudget.SLICE_STEPS);
-            assertThat(skips.isSpent()).isTrue();
+            assertThat(skips.isExhausted()).isTrue();
         }
     }
 
@@ -587,9 +587,10 @@ final class RemoteReadManagerTest {
         EventStore full = stores.getLast();
         full.append(STREAM.defaultPartitionKey(), transaction);
         long end = (long) EVENTS + transaction.size();
-        NewEvent tombstone = ExpiryTombstoneFactory.prefix(partitionId, "old", List.of(), 0, end);
-        full.append(Tombstone.keyOf(partitionId), List.of(tombstone));
-        NodeReader batching = reader().batching();
+        NewEvent tombstone =
+                ExpiryTombstoneFactory.createPrefixExpiry(partitionId, "old", List.of(), 0, end);
+        full.append(Tombstone.partitionKeyOf(partitionId), List.of(tombstone));
+        NodeReader batching = reader().withBatching();
         batching.prefetch(
                 Stream.of(PartitionScan.of(partitionId, EVENTS, end + 1)), 10, IndexQuery.ALL);
         List<Long> sequences = new ArrayList<>();
@@ -605,7 +606,7 @@ final class RemoteReadManagerTest {
                         event -> sequences.add(event.partitionSequence()));
 
         assertThat(sequences).containsExactly((long) EVENTS, end - 1);
-        assertThat(skips.isSpent()).isFalse();
+        assertThat(skips.isExhausted()).isFalse();
     }
 
     /** Appends events and their tombstone to the partition, and returns its end. */
@@ -624,8 +625,9 @@ final class RemoteReadManagerTest {
             full.append(STREAM.defaultPartitionKey(), Collections.nCopies(1_000, event));
         }
         NewEvent tombstone =
-                ExpiryTombstoneFactory.prefix(partitionId, "old", List.of(), 0, EVENTS + count);
-        full.append(Tombstone.keyOf(partitionId), List.of(tombstone));
+                ExpiryTombstoneFactory.createPrefixExpiry(
+                        partitionId, "old", List.of(), 0, EVENTS + count);
+        full.append(Tombstone.partitionKeyOf(partitionId), List.of(tombstone));
         return full.engine().reader().watermark(partitionId);
     }
 

@@ -14,7 +14,7 @@ final class WatchedPartitionsTest {
 
     @BeforeEach
     void countReports() {
-        watched.onAdded(reports::incrementAndGet);
+        watched.setAdditionListener(reports::incrementAndGet);
     }
 
     @Test

@@ -95,7 +95,7 @@ final class AcceptedLossScenario {
      * Describes a replica that neither follows the leader nor reports a conflict without events.
      */
     @Nullable String unreportedAt(SimulatedServer copy) {
-        ReplicaStateSnapshot view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
+        ReplicaStateView view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
         Conflict conflict = view.conflict();
         boolean isSettled =
                 conflict == null
@@ -145,7 +145,7 @@ final class AcceptedLossScenario {
             }
             HistoryIdFile.LOSS.create(disk);
             var _ =
-                    RepairExecutor.carryOut(
+                    RepairExecutor.execute(
                             files, plan, NOW, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         server.disk().setBack(disk.copy());
@@ -163,7 +163,7 @@ final class AcceptedLossScenario {
         // Corruption of the last write looks like a torn write, so the log would lose its end.
         boolean mustKeepEnd = end != Long.MAX_VALUE && !segment.hasSuccessor();
         long offsetEnd = mustKeepEnd ? recordedDurableEnd(files, segment) : Long.MAX_VALUE;
-        try (FrameWalk frames = files.walk(segment, _ -> {})) {
+        try (FrameWalk frames = files.walkFrames(segment, _ -> {})) {
             FrameReader frame = frames.frame();
             while (frames.nextValid() && frame.fileOffset() < offsetEnd) {
                 // A corrupt header in the open segment could also cost other partitions their end.
@@ -175,7 +175,8 @@ final class AcceptedLossScenario {
                 if ((frame.kind().hasEvents()
                                 || (losesHeader && frame.kind() == FrameKind.TERM_START))
                         && frame.partitionId() == partitionId
-                        && Tombstone.in(frame) == null // the simulation has no remote reads (L8)
+                        && Tombstone.readFrom(frame)
+                                == null // the simulation has no remote reads (L8)
                         && frame.firstSequence() >= from
                         && frame.endSequence() <= end) {
                     offsets.add(frame.fileOffset() + (losesHeader ? 0 : FrameLayout.HEADER_LENGTH));
@@ -192,9 +193,9 @@ final class AcceptedLossScenario {
     private static long recordedDurableEnd(StoreFiles files, SegmentFile segment)
             throws IOException {
         long durableEnd = 0;
-        try (FrameWalk frames = files.walk(segment, _ -> {})) {
+        try (FrameWalk frames = files.walkFrames(segment, _ -> {})) {
             while (frames.nextValid()) {
-                durableEnd = Math.max(durableEnd, frames.frame().durableEnd());
+                durableEnd = Math.max(durableEnd, frames.frame().durableEndOffset());
             }
         }
         return durableEnd;
@@ -203,14 +204,14 @@ final class AcceptedLossScenario {
     /** Returns true if the frames are at their logical offsets in the file. */
     private static boolean isPlain(StoreFiles files, SegmentFile segment) throws IOException {
         try (DeviceFile file = files.device().openForReading(segment.id().dataFile())) {
-            return file.compression() == null && files.erasedNanos(segment.id()) == 0;
+            return file.compressedSegment() == null && files.lastCompactionNanos(segment.id()) == 0;
         }
     }
 
     /** Requires that no replica reports a conflict, and that each store is consistent. */
     void verify(List<SimulatedServer> copies) throws IOException {
         for (SimulatedServer copy : copies) {
-            ReplicaStateSnapshot view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
+            ReplicaStateView view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
             try (StoreFiles files = StoreFiles.open(copy.disk().copy())) {
                 RepairPlan plan =
                         RepairPlanner.plan(files, Optional.empty(), Optional.empty(), _ -> {});

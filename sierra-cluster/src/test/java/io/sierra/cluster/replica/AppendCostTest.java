@@ -60,7 +60,7 @@ final class AppendCostTest {
     private final AppendSink sink =
             new AppendSink() {
                 @Override
-                public void completed(AppendRequest request, AppendResult result) {
+                public void onCompleted(AppendRequest request, AppendResult result) {
                     appended += result instanceof AppendResult.Appended ? 1 : 0;
                 }
 
@@ -147,7 +147,7 @@ final class AppendCostTest {
         }
         nodes.getFirst().bootstrap(MEMBERS.size());
         nodes.getFirst()
-                .setTargets(
+                .setTargetVoters(
                         IntStream.range(0, PARTITIONS)
                                 .boxed()
                                 .collect(Collectors.toMap(id -> id, _ -> MEMBERS)));

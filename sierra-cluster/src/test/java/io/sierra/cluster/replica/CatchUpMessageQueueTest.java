@@ -14,7 +14,7 @@ final class CatchUpMessageQueueTest {
     private static final List<ReplicaLog.Entry> FIRST_ENTRY =
             List.of(
                     new ReplicatedEntry(
-                            EncodedEntry.ofGone(
+                            EncodedEntry.ofExpiredRange(
                                     new LostEntries(0, 1, 1, 1, 0, 1, 0, 0, List.of()))));
 
     private final CatchUpMessageQueue queue = new CatchUpMessageQueue();

@@ -86,7 +86,9 @@ final class CloneScenario {
 
     private void onStarted(SimulatedServer server) {
         SimulatedProcess node = server.process();
-        if (node != null && installing.remove(server.index()) && !node.store().isBlank()) {
+        if (node != null
+                && installing.remove(server.index())
+                && !node.store().hasNoEntriesOrVotes()) {
             installedClones++;
             world.note("-- node %d runs on clone number %d", server.index(), installedClones);
             verify(server);
@@ -110,7 +112,7 @@ final class CloneScenario {
     }
 
     private static boolean hasSealedSegment(Bucket bucket) {
-        return bucket.state() instanceof Bucket.Open(BucketStore store) && store.segments() > 1;
+        return bucket.state() instanceof Bucket.Open(BucketStore store) && store.segmentCount() > 1;
     }
 
     /** Describes a clone that is neither installed nor abandoned, or returns null. */

@@ -269,7 +269,7 @@ final class ClusterStoreSimulation {
         lagging.hold();
         requireProgress();
         others.forEach(SimulatedServer::hold);
-        loss.damageAndStart(losesBucket);
+        loss.corruptAndStart(losesBucket);
         lagging.startNow();
         pass(40 * STEP);
 
@@ -365,7 +365,7 @@ final class ClusterStoreSimulation {
                 new ArrayList<>(
                         placement.replicasOf(partitionId).stream().map(servers::get).toList());
         Collections.shuffle(intact, world.random());
-        SimulatedServer damaged = intact.removeFirst();
+        SimulatedServer corrupted = intact.removeFirst();
         clients.resumeWithoutTombstones();
         requireProgress();
         if (world.isOneIn(2)) {
@@ -375,22 +375,22 @@ final class ClusterStoreSimulation {
         clients.stop();
         await("all clients have an answer", () -> clients.open().isEmpty() ? null : "appends");
         pass(30 * STEP);
-        damaged.hold();
+        corrupted.hold();
         if (!world.isOneIn(3)) {
             intact.forEach(SimulatedServer::hold);
         }
         AcceptedLossScenario losses = new AcceptedLossScenario(world, confirmed, partitionId);
-        losses.acceptAtEnd(damaged);
-        damaged.startNow();
+        losses.acceptAtEnd(corrupted);
+        corrupted.startNow();
         intact.forEach(SimulatedServer::release);
         pass(30 * STEP);
         clients.resumeWithoutTombstones();
         requireProgress();
         losses.verify(intact);
-        await("the damaged replica reports its loss", () -> losses.unreportedAt(damaged));
-        damaged.loseDisk();
+        await("the damaged replica reports its loss", () -> losses.unreportedAt(corrupted));
+        corrupted.loseDisk();
         confirmed.ignore(/* node= */ -1);
-        damaged.startNow();
+        corrupted.startNow();
         settle();
     }
 
@@ -448,7 +448,7 @@ final class ClusterStoreSimulation {
     }
 
     private void addServers() {
-        indexes = Topology.resized(indexes, wanted.nodeCount());
+        indexes = Topology.nodesAfterResize(indexes, wanted.nodeCount());
         while (servers.size() < wanted.nodeCount()) {
             servers.add(
                     new SimulatedServer(
@@ -647,7 +647,7 @@ final class ClusterStoreSimulation {
         for (SimulatedServer server : members()) {
             Membership state = Objects.requireNonNull(server.process()).membership().state();
             if (!state.topology().equals(agreed)
-                    || !agreed.nodesAt(state.size().nodeCount()).equals(indexes)
+                    || !agreed.nodesForClusterSize(state.size().nodeCount()).equals(indexes)
                     || !agreed.zoneOf(server.index()).equals(zoneOf(server.index()))) {
                 return "node %d has %s and %s"
                         .formatted(server.index(), state.size(), state.topology());

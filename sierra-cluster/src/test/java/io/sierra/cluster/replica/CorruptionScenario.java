@@ -71,9 +71,9 @@ final class CorruptionScenario {
                 || server.disk().memory().usableBytes() < 1 << 20) {
             return;
         }
-        int number = world.random().nextInt(store.segments());
-        boolean isOpen = number >= store.indexedSegments();
-        SegmentId segment = store.archive().segment(number);
+        int number = world.random().nextInt(store.segmentCount());
+        boolean isOpen = number >= store.indexedSegmentCount();
+        SegmentId segment = store.archiver().segmentId(number);
         MemoryDevice trial = server.disk().copy();
         if ((isOpen && server.index() != NODE_WITH_OPEN_SEGMENT)
                 || !trial.exists(segment.dataFile())) {
@@ -97,7 +97,7 @@ final class CorruptionScenario {
             hasCorruptedOpenSegment |= isOpen;
             corruptions++;
             if (world.isOneIn(2)) {
-                node.store().healer().suspect(bucketId, number);
+                node.store().healer().scheduleCheck(bucketId, number);
             }
         }
     }
@@ -135,9 +135,9 @@ final class CorruptionScenario {
         try (FrameWalk frames = walk(copy, segment)) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
-                durableEnd = frame.durableEnd();
+                durableEnd = frame.durableEndOffset();
                 if (frame.kind().hasEvents()
-                        && frame.logIndex() <= store.confirmedLogIndex(frame.partitionId())) {
+                        && frame.logIndex() <= store.committedLogIndex(frame.partitionId())) {
                     offsets.add(frame.fileOffset() + world.random().nextLong(frame.lengthBytes()));
                 }
             }
@@ -156,7 +156,10 @@ final class CorruptionScenario {
         UUID storeId = StoreMetadata.read(disk).storeId();
         for (String name : disk.list(SegmentId.segmentsDirectory(bucketId))) {
             SegmentId segment =
-                    new SegmentId(bucketId, SegmentId.numberOf(name), SegmentId.saltOf(storeId));
+                    new SegmentId(
+                            bucketId,
+                            SegmentId.parseDirectoryName(name),
+                            SegmentId.saltOf(storeId));
             if (!disk.exists(segment.dataFile())) {
                 continue;
             }
@@ -168,7 +171,7 @@ final class CorruptionScenario {
                             end == null ? null : end.positionOf(frame.partitionId());
                     if (frame.kind().isLogEntry()
                             && (last == null
-                                    || last.damaged()
+                                    || last.corrupted()
                                     || frame.logIndex() <= last.lastLogIndex())) {
                         LongStream.rangeClosed(frame.logIndex(), frame.lastLogIndex())
                                 .forEach(index ->
@@ -193,8 +196,8 @@ final class CorruptionScenario {
         for (SimulatedServer server : servers) {
             StoreEngine store = Objects.requireNonNull(server.process()).store();
             for (Bucket bucket : store.buckets()) {
-                IntStream.range(0, bucket.store().segments())
-                        .forEach(number -> store.healer().suspect(bucket.bucketId(), number));
+                IntStream.range(0, bucket.store().segmentCount())
+                        .forEach(number -> store.healer().scheduleCheck(bucket.bucketId(), number));
             }
         }
     }

@@ -83,7 +83,7 @@ final class DiskRollbackScenario {
                 servers.stream().map(SimulatedServer::process).filter(Objects::nonNull).toList();
         for (SimulatedProcess leader : running) {
             for (int id = 0; id < world.partitioning().partitionCount(); id++) {
-                ReplicaStateSnapshot view = leader.viewOf(id);
+                ReplicaStateView view = leader.viewOf(id);
                 if (leader.self().equals(view.leader())) {
                     for (SimulatedProcess other : running) {
                         other.onLeadersView(id, view);

@@ -22,9 +22,9 @@ final class LostFileScenario {
 
     private final SimulationEnvironment world;
     private final SimulatedServer server;
-    private final List<String> damagedFiles = new ArrayList<>();
+    private final List<String> corruptedFiles = new ArrayList<>();
     private @Nullable String lostDirectory;
-    private boolean hasRefusedToStart;
+    private boolean hasFailedToStart;
 
     LostFileScenario(SimulationEnvironment world, SimulatedServer server) {
         this.world = world;
@@ -32,24 +32,24 @@ final class LostFileScenario {
     }
 
     /** Stops the node, damages its data directory, and starts the node if possible. */
-    void damageAndStart(boolean losesBucket) throws IOException {
+    void corruptAndStart(boolean losesBucket) throws IOException {
         server.hold();
         MemoryDevice disk = server.disk().copy(); // the damage is durable
         if (losesBucket) {
             loseBucket(disk);
         }
         for (int left = losesBucket ? 0 : world.random().nextInt(1, 4); left > 0; left--) {
-            damageSmallFile(disk);
+            corruptSmallFile(disk);
         }
         server.disk().setBack(disk.copy());
         try {
             server.startNow();
         } catch (IOException e) {
-            if (damagedFiles.stream().noneMatch(String.valueOf(e.getMessage())::contains)) {
+            if (corruptedFiles.stream().noneMatch(String.valueOf(e.getMessage())::contains)) {
                 throw e;
             }
             world.note("node %d refuses to start: %s", server.index(), e);
-            hasRefusedToStart = true;
+            hasFailedToStart = true;
             server.hold();
         }
     }
@@ -68,13 +68,13 @@ final class LostFileScenario {
         disk.rename(lostDirectory, FOUND);
     }
 
-    private void damageSmallFile(MemoryDevice disk) throws IOException {
+    private void corruptSmallFile(MemoryDevice disk) throws IOException {
         List<String> files = smallFiles(disk);
         if (files.isEmpty()) {
             return;
         }
         String path = files.get(world.random().nextInt(files.size()));
-        damagedFiles.add(path);
+        corruptedFiles.add(path);
         long length = disk.storedLengthOf(path);
         int fault = length == 0 ? 0 : world.random().nextInt(3);
         if (fault == 0 && path.equals(NodeIdentity.PATH)) {
@@ -136,7 +136,7 @@ final class LostFileScenario {
             disk.rename(FOUND, lostDirectory);
             server.disk().setBack(disk.copy());
             server.startNow();
-        } else if (lostDirectory != null || hasRefusedToStart) {
+        } else if (lostDirectory != null || hasFailedToStart) {
             server.loseDisk();
             server.startNow();
         }

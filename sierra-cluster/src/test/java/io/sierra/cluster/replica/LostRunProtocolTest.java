@@ -56,7 +56,7 @@ final class LostRunProtocolTest {
         log = new StoreBackedLog(0, bucket, /* recentBytes= */ 1 << 20);
         assertThat(log.writeConfiguration(OLD, new VoterConfiguration(List.of(A, B, C), 0)))
                 .isTrue();
-        assertThat(log.writeStart(OLD)).isTrue();
+        assertThat(log.writeTermStart(OLD)).isTrue();
     }
 
     @AfterEach
@@ -70,26 +70,26 @@ final class LostRunProtocolTest {
             throws IOException {
         loseThirdEntry();
         if (hasSuccessor) {
-            assertThat(log.writeStart(OLD)).isTrue();
+            assertThat(log.writeTermStart(OLD)).isTrue();
         }
         PartitionReplica replica = start(commitIndex);
 
         append(replica, NEW, new TermIndex(NEW, 3), 3);
 
-        assertThat(replica.watermark()).isEqualTo(commitIndex);
-        assertThat(replica.divergedFrom()).isPositive();
+        assertThat(replica.committedIndex()).isEqualTo(commitIndex);
+        assertThat(replica.firstDivergentIndex()).isPositive();
     }
 
     @Test
     void heartbeatAtALostIndex_commitsNothing() throws IOException {
         loseThirdEntry();
-        assertThat(log.writeStart(OLD)).isTrue();
+        assertThat(log.writeTermStart(OLD)).isTrue();
         PartitionReplica replica = start(1);
 
         append(replica, NEW, new TermIndex(OLD, 3), 4);
-        assertThat(replica.watermark()).isOne();
+        assertThat(replica.committedIndex()).isOne();
         append(replica, NEW, new TermIndex(OLD, 4), 4);
-        assertThat(replica.watermark()).isEqualTo(4);
+        assertThat(replica.committedIndex()).isEqualTo(4);
     }
 
     @Test
@@ -188,12 +188,12 @@ final class LostRunProtocolTest {
         PartitionReplica replica = startWithGuessedEnd();
         Entry next =
                 new ReplicatedEntry(
-                        EncodedEntry.ofGone(
+                        EncodedEntry.ofExpiredRange(
                                 new LostEntries(0, 10, 10, OLD, 7, 8, 1, 2, List.of())));
 
         append(replica, NEW, new TermIndex(OLD, 9), 10, next);
 
-        assertThat(replica.divergedFrom()).isEqualTo(4);
+        assertThat(replica.firstDivergentIndex()).isEqualTo(4);
         assertThat(log.conflictFrom(4)).isEqualTo(new Conflict(0, 1, 1));
     }
 
@@ -204,7 +204,7 @@ final class LostRunProtocolTest {
                                 4,
                                 List.of(
                                         new ReplicatedEntry(
-                                                EncodedEntry.ofLost(
+                                                EncodedEntry.ofLostRange(
                                                         new LostEntries(
                                                                 0, 4, 9, OLD, 1, 20, 7, 7,
                                                                 List.of()))))))
@@ -214,7 +214,7 @@ final class LostRunProtocolTest {
     }
 
     private void preVote(PartitionReplica replica, TermIndex endOfB) throws IOException {
-        now = Math.max(now, replica.dueAt());
+        now = Math.max(now, replica.nextTickMillis());
         replica.onTick(now);
         deliver(replica, B, new ReplicationMessage.ProbeOk(OLD, OLD, endOfB, false));
     }
@@ -226,7 +226,8 @@ final class LostRunProtocolTest {
 
     private static Entry lost(long first, long last) {
         return new ReplicatedEntry(
-                EncodedEntry.ofLost(new LostEntries(0, first, last, OLD, 0, 1, 0, 7, List.of())));
+                EncodedEntry.ofLostRange(
+                        new LostEntries(0, first, last, OLD, 0, 1, 0, 7, List.of())));
     }
 
     private void loseThirdEntry() {
@@ -242,13 +243,13 @@ final class LostRunProtocolTest {
                     }
 
                     @Override
-                    public void writePromise(long promised) {}
+                    public void persistTerm(long promised) {}
 
                     @Override
                     public void onStoppedLeading() {}
                 };
         sync();
-        log.confirm(commitIndex);
+        log.commitUpTo(commitIndex);
         return new PartitionReplica(
                 A,
                 log,
@@ -265,7 +266,7 @@ final class LostRunProtocolTest {
     private PartitionReplica lead() throws IOException {
         loseThirdEntry();
         PartitionReplica replica = start(1);
-        now = replica.dueAt();
+        now = replica.nextTickMillis();
         replica.onTick(now);
         deliver(replica, B, new ReplicationMessage.ProbeOk(OLD, OLD, log.end(), false));
         deliver(
@@ -314,9 +315,9 @@ final class LostRunProtocolTest {
             throws IOException {
         replica.onMessage(now, from, message);
         sync();
-        replica.onSynced(now, replica.writes());
+        replica.onSynced(now, replica.lastWriteNumber());
         replica.flush(now);
-        while (bucket.replicatedLogs().history().poll()) {
+        while (bucket.replicatedLogs().catchUpReader().poll()) {
             replica.flush(now);
         }
     }
@@ -324,6 +325,6 @@ final class LostRunProtocolTest {
     private void sync() throws IOException {
         bucket.write();
         bucket.sync();
-        bucket.drainStaged((_, _) -> {});
+        bucket.drainStagedLogEnds((_, _) -> {});
     }
 }

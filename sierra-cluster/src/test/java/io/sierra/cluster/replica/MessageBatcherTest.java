@@ -49,7 +49,7 @@ class MessageBatcherTest {
                         .getFirst()
                         .store()
                         .replicatedLogs()
-                        .add(0, FrameKind.TERM_START, 1024, new byte[bodyBytes]);
+                        .appendControlEntry(0, FrameKind.TERM_START, 1024, new byte[bodyBytes]);
         return new ReplicatedEntry(Objects.requireNonNull(entry));
     }
 

@@ -37,9 +37,9 @@ final class ReadIndexClientTest {
     private SimulatedReadPath process(StoreEngine store) {
         ReplicaStateTable table = new ReplicaStateTable(1);
         table.setLeader(0, LEADER);
-        table.setView(
+        table.setReplicaState(
                 0,
-                new ReplicaStateSnapshot(
+                new ReplicaStateView(
                         LEADER,
                         1,
                         1,
@@ -79,13 +79,14 @@ final class ReadIndexClientTest {
 
     /** Returns the term report of a leader that is the only voter of partition 0. */
     private static byte[] answerTo(byte[] request, long end) {
-        MessageWriter out = new MessageWriter(64).code(MessageKinds.TERMS);
-        out.int64(new MessageReader(ByteBuffer.wrap(request).position(1)).int64());
-        out.number(0); // the partition
-        out.number(0).number(LEADER.node()).int64(LEADER.incarnation());
-        out.number(1); // the term
-        out.list(List.of(0L), out::number); // the voters, by their position in the message
-        return out.number(end).toBytes();
+        MessageWriter out = new MessageWriter(64).writeTypeCode(MessageKinds.TERMS);
+        out.writeLong(new MessageReader(ByteBuffer.wrap(request).position(1)).readLong());
+        out.writeVarLong(0); // the partition
+        out.writeVarLong(0).writeVarLong(LEADER.node()).writeLong(LEADER.incarnation());
+        out.writeVarLong(1); // the term
+        out.writeList(
+                List.of(0L), out::writeVarLong); // the voters, by their position in the message
+        return out.writeVarLong(end).toBytes();
     }
 
     /** After the timeout, local readers switch to remote replicas. */
@@ -110,7 +111,7 @@ final class ReadIndexClientTest {
         try (StoreEngine store = StoreEngine.openReplica(disk, options, InstantSource.system())) {
             disk.setUsableBytes(0);
             Thread.sleep(100); // let a running preallocation finish, or it would report free space
-            assertThat(store.bucket(0).replicatedLogs().hasRoomForEvents()).isFalse();
+            assertThat(store.bucket(0).replicatedLogs().hasDiskSpaceForEvents()).isFalse();
             SimulatedReadPath process = process(store);
             process.findLatestEnd(0, (end, _) -> found.add(end));
             process.onMessage(LEADER.node(), answerTo(requests.getFirst(), 7));

@@ -107,7 +107,7 @@ final class ReplicaAgentTest {
             MessageCodec.Envelope envelope = MessageCodec.read(messages);
             if (envelope.partitionId() == 0) {
                 sent.add(envelope.message());
-                reportedAtLastMessage = table.reportOf(0);
+                reportedAtLastMessage = table.termReportOf(0);
             }
         }
     }
@@ -138,12 +138,12 @@ final class ReplicaAgentTest {
 
     @Test
     void fencedReplica_reportsNothingToReadBarriers() {
-        assertThat(table.reportOf(0)).isNotNull();
+        assertThat(table.termReportOf(0)).isNotNull();
 
         agent.setFenced(true);
         doWork();
 
-        assertThat(table.reportOf(0)).isNull();
+        assertThat(table.termReportOf(0)).isNull();
     }
 
     @Test
@@ -167,7 +167,8 @@ final class ReplicaAgentTest {
                     Objects.requireNonNull(
                             leader.bucket(0)
                                     .replicatedLogs()
-                                    .add(0, FrameKind.TERM_START, TERM, new byte[0]));
+                                    .appendControlEntry(
+                                            0, FrameKind.TERM_START, TERM, new byte[0]));
             receive(
                     new ReplicationMessage.Append(
                             TERM,
@@ -176,7 +177,7 @@ final class ReplicaAgentTest {
                             List.of(new ReplicatedEntry(start)),
                             /* watermark= */ 1));
         }
-        agent.onNodeGone(OTHER.node());
+        agent.onNodeDown(OTHER.node());
         doWork();
 
         receive(new ReplicationMessage.Probe(/* term= */ 0, /* handOver= */ false));
@@ -199,7 +200,7 @@ final class ReplicaAgentTest {
                         /* watermark= */ 30));
         doWork();
         doWork();
-        assertThat(table.viewOf(0).lag()).isEqualTo(30);
+        assertThat(table.replicaStateOf(0).lag()).isEqualTo(30);
     }
 
     /** A vote written to the deleted file would be lost at the next restart. */
@@ -230,7 +231,7 @@ final class ReplicaAgentTest {
     @Test
     void append_whileLeaderStepsDown_hasUnknownOutcome() {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER)));
         for (int i = 0; i < 100; i++) {
             doWork();
             answerAppends();
@@ -249,7 +250,7 @@ final class ReplicaAgentTest {
     @Test
     void leaderWithFullDisk_defersAppendsToNextLeader() {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         fillDisk();
         assertThat(agent.lacksRoom()).isTrue();
@@ -270,7 +271,7 @@ final class ReplicaAgentTest {
     @ValueSource(booleans = {false, true})
     void leaderWithFullDisk_validatesNoAppendThatFollowsADeferredAppend(boolean isForwarded) {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         AppendRouter router = routerOf(isForwarded ? OTHER : SELF);
         List<AppendResult> results = new ArrayList<>();
@@ -278,7 +279,7 @@ final class ReplicaAgentTest {
         passSecondsWithAnswers(1);
         fillDisk();
         passSecondsWithAnswers(1);
-        long length = store.bucket(0).watermark(0).end();
+        long length = store.bucket(0).watermark(0).endSequence();
 
         assertThat(router.offer(appendAfter(length - 1, results))).isNull();
         assertThat(router.offer(appendAfter(length, results))).isNull();
@@ -306,7 +307,7 @@ final class ReplicaAgentTest {
     @Test
     void freedDiskSpace_isDetectedWithoutAppends() {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         disk.setUsableBytes((32 << 20) + StoreOptions.MIN_SEGMENT_BYTES / 2);
         while (!agent.lacksRoom()) {
@@ -322,7 +323,7 @@ final class ReplicaAgentTest {
     @Test
     void quorumOfFullDisks_rejectsNewAppendsImmediately() {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         List<AppendResult> results = new ArrayList<>();
         AppendRequest stored = append(results);
@@ -352,7 +353,7 @@ final class ReplicaAgentTest {
     @Test
     void continuouslyWrittenBucket_persistsCommitIndexOfIdlePartition() throws IOException {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER), 1, List.of(SELF)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER), 1, List.of(SELF)));
         passSecondsWithAnswers(1);
         List<AppendResult> results = new ArrayList<>();
         assertThat(agent.offer(append(results))).isNull();
@@ -366,7 +367,7 @@ final class ReplicaAgentTest {
         try (StoreEngine later =
                 StoreEngine.openReplica(
                         disk.crashLosingAllUnsynced(), OPTIONS, InstantSource.system())) {
-            assertThat(later.bucket(0).watermark(0).end()).isEqualTo(1);
+            assertThat(later.bucket(0).watermark(0).endSequence()).isEqualTo(1);
         }
     }
 
@@ -374,7 +375,7 @@ final class ReplicaAgentTest {
     @Test
     void groupedAppends_seeEarlierVersionsAndIds_beforeAndAfterTheCommit() {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         List<AppendResult> first = new ArrayList<>();
         List<AppendResult> second = new ArrayList<>();
@@ -404,13 +405,13 @@ final class ReplicaAgentTest {
                 .hasSize(3)
                 .allMatch(result ->
                         result instanceof AppendResult.Refused(Failure.WrongExpectedVersion _));
-        assertThat(store.bucket(0).watermark(0).end()).isEqualTo(2);
+        assertThat(store.bucket(0).watermark(0).endSequence()).isEqualTo(2);
     }
 
     @Test
     void slowRetries_doNotSuppressHeartbeatsOrReplies() {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         List<AppendResult> results = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -430,14 +431,14 @@ final class ReplicaAgentTest {
         store.close();
         start(/* pendingBytes= */ 1);
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
         List<AppendResult> results = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             offer(1, new ExpectedVersion.Empty(), results);
         }
         doWork();
-        assertThat(agent.queued()).isZero();
+        assertThat(agent.queuedAppendCount()).isZero();
 
         drainSlowly(results, 100);
 
@@ -470,7 +471,7 @@ final class ReplicaAgentTest {
     @Test
     void slowMessages_doNotStarveAppends() {
         agent.bootstrap(/* votersNeeded= */ 0);
-        agent.setTargets(Map.of(0, List.of(SELF)));
+        agent.setTargetVoters(Map.of(0, List.of(SELF)));
         passSecondsWithAnswers(1);
         List<Long> ends = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -505,8 +506,8 @@ final class ReplicaAgentTest {
                 },
                 new CommitVisibility() {
                     @Override
-                    public long confirmedEnd(int partitionId) {
-                        return store.bucket(0).watermark(partitionId).end();
+                    public long committedEnd(int partitionId) {
+                        return store.bucket(0).watermark(partitionId).endSequence();
                     }
 
                     @Override
@@ -548,7 +549,7 @@ final class ReplicaAgentTest {
         AppendSink sink =
                 new AppendSink() {
                     @Override
-                    public void completed(AppendRequest request, AppendResult result) {
+                    public void onCompleted(AppendRequest request, AppendResult result) {
                         results.add(result);
                     }
 

@@ -155,7 +155,10 @@ final class ScaleCluster implements AutoCloseable {
             List<Integer> wanted = placement.replicasOf(id);
             ReplicaStateTable table = nodes.get(wanted.getFirst()).table;
             return table.leaderOf(id) == wanted.getFirst()
-                    && table.viewOf(id).voters().stream().map(Member::node).toList().equals(wanted);
+                    && table.replicaStateOf(id).voters().stream()
+                            .map(Member::node)
+                            .toList()
+                            .equals(wanted);
         });
     }
 
@@ -171,7 +174,7 @@ final class ScaleCluster implements AutoCloseable {
                                 .formatted(
                                         open.length,
                                         nodes.stream()
-                                                .map(node -> node.table.viewOf(open[0]))
+                                                .map(node -> node.table.replicaStateOf(open[0]))
                                                 .filter(view -> view.term() > 0)
                                                 .toList()));
             }
@@ -193,7 +196,7 @@ final class ScaleCluster implements AutoCloseable {
         AppendSink sink =
                 new AppendSink() {
                     @Override
-                    public void completed(AppendRequest request, AppendResult result) {
+                    public void onCompleted(AppendRequest request, AppendResult result) {
                         if (result instanceof AppendResult.Appended) {
                             traffic.acknowledged++;
                             acknowledgedPartitions.add(partitionId);

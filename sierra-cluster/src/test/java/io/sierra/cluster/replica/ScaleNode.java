@@ -112,11 +112,11 @@ final class ScaleNode implements AutoCloseable {
                         remote,
                         sender,
                         time.now());
-        remote.listen(
+        remote.setListener(
                 new RemoteReadManager.Listener() {
                     @Override
-                    public void onLeftOut(int partitionId, long configurationIndex) {
-                        replicas.onLeftOut(partitionId, configurationIndex);
+                    public void onRemovedFromVoters(int partitionId, long configurationIndex) {
+                        replicas.onRemovedFromVoters(partitionId, configurationIndex);
                     }
                 });
         time.after(

@@ -38,7 +38,8 @@ final class ScaleOutTest {
     private List<Long> terms() {
         return cluster.nodes.stream()
                 .flatMap(node ->
-                        IntStream.range(0, PARTITIONS).mapToObj(id -> node.table.viewOf(id).term()))
+                        IntStream.range(0, PARTITIONS)
+                                .mapToObj(id -> node.table.replicaStateOf(id).term()))
                 .toList();
     }
 
@@ -91,7 +92,7 @@ final class ScaleOutTest {
     @Test
     void newEnds_reachWatchingNodesAtOnce() {
         becomeDormant();
-        cluster.nodes.forEach(node -> node.remote.watched().onWatchAll());
+        cluster.nodes.forEach(node -> node.remote.watchedPartitions().onWatchAll());
         var _ = cluster.pass(300 * MILLI);
 
         for (int perSecond : List.of(5, 200)) {
@@ -121,7 +122,7 @@ final class ScaleOutTest {
         all.set(0, PARTITIONS);
         for (ScaleNode leader : cluster.nodes) {
             for (int node = 0; node < NODES; node++) {
-                leader.remote.onWatched(node, all);
+                leader.remote.onPeerWatchedPartitions(node, all);
             }
             assertThat(leader.remote.isBroadcastUrgent()).isTrue();
             leader.remote.broadcastUrgent();

@@ -12,9 +12,8 @@ public final class SimulatedAgents {
     }
 
     /** Publishes the state of a replica whose leader has changed, as its agent does. */
-    public static void publish(
-            ReplicaStateTable table, int partitionId, ReplicaStateSnapshot view) {
-        table.setView(partitionId, view);
+    public static void publish(ReplicaStateTable table, int partitionId, ReplicaStateView view) {
+        table.setReplicaState(partitionId, view);
         table.setLeader(partitionId, view.leader());
     }
 }

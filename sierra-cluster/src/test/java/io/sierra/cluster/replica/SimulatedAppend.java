@@ -21,7 +21,7 @@ final class SimulatedAppend {
     private final Command.Write command;
     private final List<Attempt> attempts = new ArrayList<>();
     private AppendResult.@Nullable Appended appended;
-    private @Nullable Failure refusal;
+    private @Nullable Failure rejection;
 
     /** Whether the append was rejected while no other attempt could still store it. */
     private boolean isAbsent;
@@ -83,7 +83,7 @@ final class SimulatedAppend {
 
     /** Returns true if the client knows the outcome. */
     boolean isDone() {
-        return appended != null || refusal != null;
+        return appended != null || rejection != null;
     }
 
     boolean isStored() {
@@ -99,7 +99,7 @@ final class SimulatedAppend {
     void onAnswer(Attempt attempt, AppendResult result) {
         switch (result) {
             case AppendResult.Appended stored -> onStored(stored);
-            case AppendResult.Refused(Failure failure) -> onRefused(attempt, failure);
+            case AppendResult.Refused(Failure failure) -> onRejected(attempt, failure);
         }
     }
 
@@ -107,13 +107,13 @@ final class SimulatedAppend {
         if (appended != null && !appended.equals(stored)) {
             throw violation("append %d was told %s and %s", number, appended, stored);
         }
-        if (refusal != null && isAbsent) {
-            throw violation("append %d was told %s and %s", number, refusal, stored);
+        if (rejection != null && isAbsent) {
+            throw violation("append %d was told %s and %s", number, rejection, stored);
         }
         appended = stored;
     }
 
-    private void onRefused(Attempt attempt, Failure failure) {
+    private void onRejected(Attempt attempt, Failure failure) {
         switch (failure) {
             case Failure.WrongExpectedVersion wrong -> {
                 if (wrong.expected().isMetBy(wrong.actual())
@@ -123,7 +123,7 @@ final class SimulatedAppend {
                             number, wrong, attempt.knownVersion);
                 }
                 if (!isDone()) {
-                    refusal = failure;
+                    rejection = failure;
                     isAbsent = attempt.isAlone && attempts.getLast() == attempt;
                 }
             }
@@ -151,8 +151,8 @@ final class SimulatedAppend {
             }
             return;
         }
-        if (appended == null && refusal != null && isAbsent) {
-            throw violation("append %d is there, and was refused: %s", number, refusal);
+        if (appended == null && rejection != null && isAbsent) {
+            throw violation("append %d is there, and was refused: %s", number, rejection);
         }
         if (found.size() < events.size()) {
             throw violation("append %d is there in part: %s", number, found);

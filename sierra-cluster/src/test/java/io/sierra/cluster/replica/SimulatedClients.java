@@ -179,11 +179,11 @@ final class SimulatedClients {
         return newTombstone(
                 partitionId,
                 tombstone.eventName(),
-                TombstonePayload.write(tombstone, last.partitionKey(), /* user= */ null));
+                TombstonePayload.encode(tombstone, last.partitionKey(), /* user= */ null));
     }
 
     private SimulatedAppend newTombstone(int partitionId, String name, byte[] payload) {
-        PartitionKey key = Tombstone.keyOf(partitionId);
+        PartitionKey key = Tombstone.partitionKeyOf(partitionId);
         EventId id = EventId.generate(world.time().now() / MILLI, key.hash(), world.random());
         confirmed.onTombstone(
                 id, Objects.requireNonNull(Tombstone.parse(partitionId, 0, 0, 0, payload)));
@@ -267,7 +267,7 @@ final class SimulatedClients {
         AppendSink sink =
                 new AppendSink() {
                     @Override
-                    public void completed(AppendRequest request, AppendResult result) {
+                    public void onCompleted(AppendRequest request, AppendResult result) {
                         if (!target.isDown()) {
                             attempt.answered();
                             deliver(append, attempt, result);

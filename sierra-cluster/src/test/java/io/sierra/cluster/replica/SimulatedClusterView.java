@@ -39,20 +39,20 @@ final class SimulatedClusterView implements CloneClusterView {
     }
 
     @Override
-    public Share share() {
+    public Share assignedShare() {
         boolean hasJoined =
                 membership.identity().clusterId() != null && membership.placement() != null;
         return hasJoined ? Share.ALL : Share.UNKNOWN;
     }
 
     @Override
-    public Standing standing() {
-        return replicas.standing();
+    public Standing replicaStatus() {
+        return replicas.replicaStatus();
     }
 
     @Override
     public List<CloneClusterView.Peer> peers() {
-        return IntStream.range(0, membership.wanted().nodeCount())
+        return IntStream.range(0, membership.targetSize().nodeCount())
                 .filter(node -> node != replicas.ownNode())
                 .mapToObj(node -> new CloneClusterView.Peer(node, membership.isUp(node)))
                 .toList();

@@ -93,7 +93,7 @@ final class SimulatedHealers {
             }
             return donors.computeIfAbsent(
                             donor, _ -> new HealingEntryDonor(donor.store().buckets()))
-                    .supply(request);
+                    .handleFetch(request);
         }
     }
 }

@@ -62,7 +62,7 @@ final class SimulatedMembership {
                         membership,
                         device,
                         zone,
-                        feature -> membership.onFeatures(Set.of(feature)));
+                        feature -> membership.setEnabledFeatures(Set.of(feature)));
         apply(ResizeRequest.read(device, identity));
         if (identity.isFounding()) {
             replicas.bootstrap(serveFrom());
@@ -80,17 +80,17 @@ final class SimulatedMembership {
                 identity.clusterId(),
                 isEmpty,
                 world.layout(),
-                membership.wanted(),
+                membership.targetSize(),
                 membership.size(),
-                membership.resize(),
+                membership.resizeRequest(),
                 /* startedAtMillis= */ 0,
-                new Handshake.Room(0, 0, replicas.lackRoom()),
+                new Handshake.Room(0, 0, replicas.isAnyBucketReadOnly()),
                 "address",
                 "client address",
                 "TLS address",
                 "version",
                 ProtocolVersionRange.OWN,
-                membership.knowledge());
+                membership.announcedFeatures());
     }
 
     Member self() {
@@ -116,7 +116,7 @@ final class SimulatedMembership {
     }
 
     byte[] handshake() {
-        return topology.encode(hello(), NodeHealthReport.NONE);
+        return topology.encodeHandshake(hello(), NodeHealthReport.NONE);
     }
 
     Membership state() {
@@ -130,18 +130,20 @@ final class SimulatedMembership {
     }
 
     void moveIntoCells() throws IOException {
-        topology.apply(new TopologyPlanner(membership, topology).planCells());
+        topology.apply(new TopologyPlanner(membership, topology).planCellMigration());
     }
 
     void resize(int nodeCount) throws IOException {
-        ResizeRequest resize = new ResizeRequest(membership.latestResize().number() + 1, nodeCount);
+        ResizeRequest resize =
+                new ResizeRequest(membership.latestResizeRequest().number() + 1, nodeCount);
         resize.write(device);
         apply(resize);
     }
 
     private void apply(ResizeRequest resize) {
         if (!resize.equals(ResizeRequest.NONE)) {
-            membership.onResize(resize, new Wanted(resize.nodeCount(), wanted.replicationFactor()));
+            membership.setResizeRequest(
+                    resize, new Wanted(resize.nodeCount(), wanted.replicationFactor()));
         }
     }
 
@@ -154,20 +156,20 @@ final class SimulatedMembership {
     void accept(int node, long incarnation, byte[] handshake) {
         Handshake hello;
         try {
-            hello = topology.decode(node, handshake);
+            hello = topology.decodeHandshake(node, handshake);
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        String refusal = membership.onHello(node, incarnation, hello);
-        if (refusal != null) {
-            throw new AssertionError("node %d cannot take part: %s".formatted(node, refusal));
+        String rejection = membership.onHandshake(node, incarnation, hello);
+        if (rejection != null) {
+            throw new AssertionError("node %d cannot take part: %s".formatted(node, rejection));
         }
     }
 
     void onGone(int node, long incarnation) {
-        membership.onGone(node, incarnation);
+        membership.onNodeDown(node, incarnation);
         if (!membership.isUp(node)) {
-            replicas.onNodeGone(node);
+            replicas.onNodeDown(node);
         }
     }
 
@@ -175,22 +177,22 @@ final class SimulatedMembership {
     void look() {
         UUID joined = membership.clusterToJoin(_ -> true);
         if (joined != null) {
-            become(membership.identity().in(joined, /* founding= */ false));
+            become(membership.identity().withCluster(joined, /* founding= */ false));
         }
-        switch (membership.step()) {
+        switch (membership.nextBootstrapStep()) {
             case NONE -> {}
             case BEGIN_WITH_DATA, BEGIN_EMPTY -> {
                 UUID cluster = new UUID(world.random().nextLong(), world.random().nextLong());
-                become(membership.identity().in(cluster, /* founding= */ true));
+                become(membership.identity().withCluster(cluster, /* founding= */ true));
                 replicas.bootstrap(serveFrom());
             }
         }
-        apply(membership.latestResize());
-        var _ = topology.update();
+        apply(membership.latestResizeRequest());
+        var _ = topology.adoptLatestTopology();
         ClusterSize size = membership.latestSize();
         if (!size.equals(membership.size())) {
             write(size);
-            membership.onSize(size);
+            membership.setClusterSize(size);
         }
         NodeIdentity identity = membership.identity();
         if (identity.isFounding() && hasBegun()) {
@@ -201,16 +203,16 @@ final class SimulatedMembership {
                             identity.clusterId(),
                             false));
         }
-        Map<Integer, Long> full = membership.fullNodes(hello().room());
+        Map<Integer, Long> full = membership.freeBytesOfFullNodes(hello().room());
         if (!full.equals(fullNodes)) {
             fullNodes = full;
-            replicas.setFullNodes(full);
+            replicas.setDiskFullNodes(full);
         }
         Map<Integer, List<Member>> next = voters();
-        next.replaceAll(membership::target);
+        next.replaceAll(membership::targetVoters);
         if (!next.equals(targets)) {
             targets = next;
-            replicas.setTargets(next);
+            replicas.setTargetVoters(next);
         }
     }
 
@@ -228,7 +230,7 @@ final class SimulatedMembership {
                 membership.size().write(device);
             }
             identity.write(device);
-            membership.onIdentity(identity);
+            membership.setIdentity(identity);
         } catch (IOException e) {
             world.note("the identity cannot be written: %s", e);
         }
@@ -236,13 +238,13 @@ final class SimulatedMembership {
 
     private boolean hasBegun() {
         return IntStream.range(0, world.partitioning().partitionCount())
-                .allMatch(id -> table.viewOf(id).isBegunBy(self()));
+                .allMatch(id -> table.replicaStateOf(id).isBootstrappedBy(self()));
     }
 
     private Map<Integer, List<Member>> voters() {
         Map<Integer, List<Member>> voters = new HashMap<>();
         for (int id = 0; id < world.partitioning().partitionCount(); id++) {
-            voters.put(id, table.viewOf(id).voters());
+            voters.put(id, table.replicaStateOf(id).voters());
         }
         return voters;
     }

@@ -152,7 +152,7 @@ final class SimulatedProcess {
             this.membership =
                     new SimulatedMembership(
                             world, wanted, zone, disk.device(), identity, isEmpty, table, replicas);
-            clientSide.known().removed().load(disk.device(), identity.clusterId());
+            clientSide.known().removedReplicas().load(disk.device(), identity.clusterId());
             this.cleaner =
                     new ReplicaCleaner(
                             store,
@@ -302,7 +302,7 @@ final class SimulatedProcess {
 
     /** Checks the newly visible events against the reference model. */
     private void showEvents() {
-        for (int id : clientSide.known().removed().floors().keySet()) {
+        for (int id : clientSide.known().removedReplicas().deletedLogFloors().keySet()) {
             if (seenEnds[id] > 0 && store().reader().watermark(id) == 0) {
                 world.note("%s has removed partition %d", self, id);
                 seenEnds[id] = 0;
@@ -420,10 +420,10 @@ final class SimulatedProcess {
         if (!isDown()) {
             membership.look(); // Metadata has real timestamps, so a time in the past keeps it from
             // expiring.
-            clientSide.known().review(startedNanos);
-            clientSide.known().assignBy(_ -> true); // the placement may have changed
+            clientSide.known().expireStaleMetadata(startedNanos);
+            clientSide.known().setAssignmentPredicate(_ -> true); // the placement may have changed
 
-            cleaner.review(
+            cleaner.startDueRemovals(
                     nanoTime(), membership.state().identity(), membership.state().placement());
             wake();
         }
@@ -445,34 +445,34 @@ final class SimulatedProcess {
         return table.leaderOf(partitionId);
     }
 
-    ReplicaStateSnapshot viewOf(int partitionId) {
-        return table.viewOf(partitionId);
+    ReplicaStateView viewOf(int partitionId) {
+        return table.replicaStateOf(partitionId);
     }
 
     /** Returns true if this node knows that exactly these voters are committed for a partition. */
     boolean hasVoters(int partitionId, List<Member> members) {
         int bucketId = world.partitioning().bucketOf(partitionId);
-        List<Member> voters = table.viewOf(partitionId).voters();
+        List<Member> voters = table.replicaStateOf(partitionId).voters();
         return replica.store().engine().buckets().get(bucketId).state()
                         instanceof Bucket.Open(BucketStore store)
                 && voters.size() == members.size()
                 && voters.containsAll(members)
-                && store.confirmedLogIndex(partitionId)
+                && store.committedLogIndex(partitionId)
                         >= store.replicatedLogs().configurationIndex(partitionId);
     }
 
     /** Returns true if this node has deleted its log of a partition that moved away (rule M7). */
     boolean hasDeletedLog(int partitionId) {
-        return clientSide.known().removed().floors().containsKey(partitionId)
-                && !clientSide.known().isHere(partitionId)
+        return clientSide.known().removedReplicas().deletedLogFloors().containsKey(partitionId)
+                && !clientSide.known().isLocalVoter(partitionId)
                 && store().reader().watermark(partitionId) == 0;
     }
 
     /** Simulates the leader's metadata broadcast, which tells removed replicas of their removal. */
-    void onLeadersView(int partitionId, ReplicaStateSnapshot leaders) {
-        if (leaders.confirmedIndex() >= leaders.configurationIndex()
+    void onLeadersView(int partitionId, ReplicaStateView leaders) {
+        if (leaders.committedIndex() >= leaders.configurationIndex()
                 && !leaders.voters().contains(self)) {
-            replicas.onLeftOut(partitionId, leaders.configurationIndex());
+            replicas.onRemovedFromVoters(partitionId, leaders.configurationIndex());
         }
     }
 
@@ -499,8 +499,8 @@ final class SimulatedProcess {
                 return store.failure();
             }
             for (int id : world.partitioning().partitionsOf(bucket.bucketId())) {
-                if (store.damageOf(id) != null) {
-                    return store.damageOf(id);
+                if (store.corruptionOf(id) != null) {
+                    return store.corruptionOf(id);
                 }
             }
         }
@@ -516,7 +516,7 @@ final class SimulatedProcess {
                 text.append(", ").append(store.status());
                 for (int id : world.partitioning().partitionsOf(bucket.bucketId())) {
                     long last = store.lastLogIndex(id);
-                    text.append(", P%d %d/%d".formatted(id, store.confirmedLogIndex(id), last));
+                    text.append(", P%d %d/%d".formatted(id, store.committedLogIndex(id), last));
                 }
             } else {
                 text.append(", ").append(bucket.state());

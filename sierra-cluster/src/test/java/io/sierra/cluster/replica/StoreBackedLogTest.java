@@ -76,13 +76,13 @@ final class StoreBackedLogTest {
                         NewEvent.NOW,
                         payload,
                         new byte[0]);
-        assertThat(bucket.stage(key, List.of(event), TERM, nowMillis))
+        assertThat(bucket.stageAppend(key, List.of(event), TERM, nowMillis))
                 .isInstanceOf(AppendResult.Appended.class);
         bucket.write();
         bucket.sync();
-        bucket.drainStaged((_, _) -> {});
+        bucket.drainStagedLogEnds((_, _) -> {});
         log.onWritten(/* sharedIndex= */ 0);
-        log.confirm(log.end().index());
+        log.commitUpTo(log.end().index());
         bucket.endBatch();
     }
 
@@ -102,7 +102,7 @@ final class StoreBackedLogTest {
                         disk, OPTIONS, SegmentSizeThresholds.DEFAULT, clock, random)) {
             BucketStore bucket = replica.store().engine().buckets().getFirst().store();
             StoreBackedLog writer = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
-            bucket.onAppended(writer::noteAdded);
+            bucket.setAppendListener(writer::noteAdded);
             while (bucket.status().segments() < 3) {
                 append(bucket, writer, PERSON.defaultPartitionKey(), PERSON, new byte[4_000]);
                 while (replica.step(random)) {
@@ -115,12 +115,12 @@ final class StoreBackedLogTest {
                             new ArchiveOptions("/mnt", Duration.ZERO),
                             clock,
                             new ArchiveGracePeriod(Duration.ZERO, System::nanoTime))
-                    .moveWhatIsDue();
-            assertThat(bucket.archive().has(0)).isTrue();
+                    .archiveDueSegments();
+            assertThat(bucket.archiver().isArchived(0)).isTrue();
             StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
             while (!bucket.replicatedLogs()
-                    .history()
-                    .isLocated(0, 2)) { // located, but not in memory
+                    .catchUpReader()
+                    .checkOrStartLocate(0, 2)) { // located, but not in memory
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
             }
 
@@ -130,21 +130,23 @@ final class StoreBackedLogTest {
                             DiskFaultInjector.Operation.READ,
                             1); // files that are already open keep failing
             if (asksForTerm) {
-                assertThat(log.isTermAtHand(2)).isFalse();
-                while (!bucket.replicatedLogs().history().poll()) { // until the read has failed
+                assertThat(log.isTermReadyToRead(2)).isFalse();
+                while (!bucket.replicatedLogs()
+                        .catchUpReader()
+                        .poll()) { // until the read has failed
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
                 }
-                assertThat(log.isAtHand(2)).isFalse();
-                assertThat(log.isTermAtHand(2)).isFalse();
+                assertThat(log.isEntryReadyToRead(2)).isFalse();
+                assertThat(log.isTermReadyToRead(2)).isFalse();
             } else {
                 assertThat(log.entriesFrom(2)).isEmpty();
             }
-            assertThat(log.isAtHand(2)).isFalse();
+            assertThat(log.isEntryReadyToRead(2)).isFalse();
             disk.mount("/mnt", archive);
             awaitAtHand(bucket, log);
 
             assertThat(log.failure()).isNull();
-            assertThat(log.isTermAtHand(2)).isTrue();
+            assertThat(log.isTermReadyToRead(2)).isTrue();
             assertThat(log.entriesFrom(2)).isNotEmpty();
         }
     }
@@ -168,7 +170,7 @@ final class StoreBackedLogTest {
 
     private StoreBackedLog logWithEvents(BucketStore bucket, int count) throws IOException {
         StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
-        bucket.onAppended(log::noteAdded);
+        bucket.setAppendListener(log::noteAdded);
         for (int i = 0; i < count; i++) {
             append(bucket, log, PERSON.defaultPartitionKey(), PERSON, new byte[1]);
         }
@@ -178,7 +180,7 @@ final class StoreBackedLogTest {
     /** Returns a lost run of a log's first events, whose end is guessed if the digest is 0. */
     private static ReplicaLog.Entry lost(int count, int digest, LostEntries.Versions... versions) {
         return new ReplicatedEntry(
-                EncodedEntry.ofLost(
+                EncodedEntry.ofLostRange(
                         new LostEntries(0, 1, count, 0, 0, count, 0, digest, List.of(versions))));
     }
 
@@ -195,11 +197,11 @@ final class StoreBackedLogTest {
             bucket.write();
 
             List<ReplicaLog.Entry> stored = log.entriesFrom(3);
-            assertThat(((ReplicatedEntry) stored.getFirst()).encoded().run().versions())
+            assertThat(((ReplicatedEntry) stored.getFirst()).encoded().decodeRange().versions())
                     .containsExactly(new LostEntries.Versions(key.high(), key.low(), 2, 3));
             assertThat(log.entriesFrom(1)).hasSize(2).noneMatch(ReplicaLog.Entry::isLost);
             assertThat(log.termAt(5)).isNegative();
-            assertThat(log.toSend(stored)).hasSize(1);
+            assertThat(log.prepareForSending(stored)).hasSize(1);
         }
     }
 
@@ -234,7 +236,7 @@ final class StoreBackedLogTest {
         try (ManuallySteppedReplica replica = open(disk)) {
             BucketStore bucket = bucketOf(replica);
             StoreBackedLog log = logWithEvents(bucket, 0);
-            assertThat(bucket.replicatedLogs().mayLackVersions(0)).isFalse();
+            assertThat(bucket.replicatedLogs().mayLackStreamVersions(0)).isFalse();
             assertThat(log.write(1, List.of(lost(2, 7)))).isOne();
             while (bucket.status().segments() < 4) {
                 append(bucket, log, PERSON.defaultPartitionKey(), PERSON, new byte[4_000]);
@@ -244,7 +246,7 @@ final class StoreBackedLogTest {
             }
         }
         try (ManuallySteppedReplica replica = open(disk)) {
-            assertThat(bucketOf(replica).replicatedLogs().mayLackVersions(0)).isTrue();
+            assertThat(bucketOf(replica).replicatedLogs().mayLackStreamVersions(0)).isTrue();
         }
     }
 
@@ -298,8 +300,8 @@ final class StoreBackedLogTest {
     }
 
     private static void awaitAtHand(BucketStore bucket, StoreBackedLog log) {
-        while (!log.isAtHand(2)) {
-            bucket.replicatedLogs().history().poll();
+        while (!log.isEntryReadyToRead(2)) {
+            bucket.replicatedLogs().catchUpReader().poll();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
@@ -316,11 +318,11 @@ final class StoreBackedLogTest {
                         random)) {
             BucketStore bucket = replica.store().engine().buckets().getFirst().store();
             StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 1 << 20);
-            bucket.onAppended(log::noteAdded);
+            bucket.setAppendListener(log::noteAdded);
             PartitionKey key = PERSON.defaultPartitionKey();
             append(bucket, log, key, PERSON, SECRET.getBytes(UTF_8));
             byte[] tombstone = ErasurePayloads.of(PERSON, key, 0, 0, 0, 0);
-            append(bucket, log, Tombstone.keyOf(0), Tombstone.STREAM, tombstone);
+            append(bucket, log, Tombstone.partitionKeyOf(0), Tombstone.STREAM, tombstone);
             for (int i = 0; i < 5; i++) {
                 nowMillis += HOUR;
                 bucket.runMaintenance();
@@ -345,7 +347,7 @@ final class StoreBackedLogTest {
             assertThat(logWithEvents(bucket, 0).write(1, List.of(lost(5, 0)))).isOne();
             bucket.write();
             bucket.sync();
-            bucket.confirm(0, 5);
+            bucket.commit(0, 5);
             StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
             Thread reader = Thread.currentThread();
             AtomicBoolean isExhausted = new AtomicBoolean(true);
@@ -358,12 +360,12 @@ final class StoreBackedLogTest {
                                     throw new StorageUnavailableException("Too many open files");
                                 }
                             });
-            assertThat(log.guessedFrom()).isZero();
+            assertThat(log.firstEstimatedLostIndex()).isZero();
 
             isExhausted.set(false);
             awaitAtHand(bucket, log);
 
-            assertThat(log.guessedFrom()).isOne();
+            assertThat(log.firstEstimatedLostIndex()).isOne();
         }
     }
 }

@@ -193,10 +193,10 @@ final class AppendCodecTest {
                         5,
                         300,
                         List.of(new AppendedEvent(new EventId(1, 2), StreamId.of("s"), 6, 7)));
-        AppendResult refused = new AppendResult.Refused(new Failure.MailboxFull(4));
-        MessageWriter out = new MessageWriter(1).code(MessageKinds.APPEND_ANSWERS);
+        AppendResult rejected = new AppendResult.Refused(new Failure.MailboxFull(4));
+        MessageWriter out = new MessageWriter(1).writeTypeCode(MessageKinds.APPEND_ANSWERS);
         new AppendForwardingMessage.Response(5, 8, 9, 10, appended).write(out);
-        new AppendForwardingMessage.Response(5, 8, 11, 0, refused).write(out);
+        new AppendForwardingMessage.Response(5, 8, 11, 0, rejected).write(out);
 
         assertThat(HexFormat.of().formatHex(out.toBytes()))
                 .isEqualTo(

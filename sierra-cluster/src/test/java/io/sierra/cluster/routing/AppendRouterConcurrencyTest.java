@@ -75,7 +75,7 @@ final class AppendRouterConcurrencyTest {
 
     private static final class AllVisible implements CommitVisibility {
         @Override
-        public long confirmedEnd(int partitionId) {
+        public long committedEnd(int partitionId) {
             return 0;
         }
 
@@ -90,7 +90,7 @@ final class AppendRouterConcurrencyTest {
         final AtomicInteger appended = new AtomicInteger();
 
         @Override
-        public void completed(AppendRequest request, AppendResult result) {
+        public void onCompleted(AppendRequest request, AppendResult result) {
             if (result instanceof AppendResult.Appended) {
                 appended.incrementAndGet();
             }

@@ -190,7 +190,7 @@ final class AppendRouterTest {
                 .allSatisfy(request ->
                         assertThat(client.answerTo(request))
                                 .isInstanceOf(AppendResult.Appended.class));
-        second.refuse(new Failure.OutcomeUnknown(PARTITION));
+        second.reject(new Failure.OutcomeUnknown(PARTITION));
         second.store(9);
         second.deliverTo(node); // stale responses; a second reply would fail the test
         assertThat(client.answers()).isEqualTo(4);
@@ -201,8 +201,8 @@ final class AppendRouterTest {
         leadAndServe(node);
         List<AppendRequest> requests = offer(2);
         EventId id = idOf(node.accepted.getFirst());
-        node.refuse(new Failure.OutcomeUnknown(PARTITION));
-        node.refuse(new Failure.NoLeader(PARTITION));
+        node.reject(new Failure.OutcomeUnknown(PARTITION));
+        node.reject(new Failure.NoLeader(PARTITION));
         lead(second);
         node.deliverTo(second);
         assertThat(idOf(second.accepted.getFirst())).isEqualTo(id);
@@ -221,13 +221,13 @@ final class AppendRouterTest {
     void appendSentToFormerLeader_isRetriedInsteadOfForwarded() {
         node.setLeader(PARTITION, second.index);
         second.setLeader(PARTITION, third.index);
-        second.refusal = new Failure.NoLeader(PARTITION);
+        second.rejection = new Failure.NoLeader(PARTITION);
         AppendRequest request = offer();
         node.deliverTo(second);
         assertThat(second.sent).as("the answer").hasSize(1);
         second.deliverTo(node);
         assertThat(node.sent).isEmpty();
-        second.refusal = null;
+        second.rejection = null;
         node.pass(TICK);
         node.deliverTo(second);
         AppendResult result = second.store(0);
@@ -238,7 +238,7 @@ final class AppendRouterTest {
     @Test
     void remoteLeaderShutdown_isRetriedAtNewLeader() {
         lead(second);
-        second.refusal = new Failure.ShuttingDown();
+        second.rejection = new Failure.ShuttingDown();
         AppendRequest request = offer();
         node.deliverTo(second);
         second.deliverTo(node);
@@ -271,7 +271,7 @@ final class AppendRouterTest {
         AppendRequest request = offer();
         node.deliverTo(second);
         node.pass(Duration.ofSeconds(1));
-        second.refusal = new Failure.MailboxFull(1);
+        second.rejection = new Failure.MailboxFull(1);
         node.deliverTo(second);
         second.deliverTo(node);
         assertThat(client.answerTo(request)).isNull();
@@ -283,7 +283,7 @@ final class AppendRouterTest {
     @Test
     void mailboxFullOnFirstAttempt_isReportedToClient() {
         lead(second);
-        second.refusal = new Failure.MailboxFull(1);
+        second.rejection = new Failure.MailboxFull(1);
         AppendRequest request = offer();
         node.deliverTo(second);
         second.deliverTo(node);
@@ -308,7 +308,7 @@ final class AppendRouterTest {
         leadAndServe(second);
         AppendRequest request = offer();
         node.deliverTo(second);
-        node.router.onGone(second.index);
+        node.router.onNodeDown(second.index);
         assertThat(node.sent).isEmpty();
         lead(third);
         node.deliverTo(third);
@@ -437,7 +437,7 @@ final class AppendRouterTest {
         second.showUpTo(9);
         AppendRequest request = offer();
         node.deliverTo(second);
-        second.refuse(conflict);
+        second.reject(conflict);
         second.deliverTo(node);
         node.showUpTo(8);
         assertThat(client.answerTo(request)).isNull();

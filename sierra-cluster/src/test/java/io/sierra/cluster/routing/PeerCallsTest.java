@@ -21,10 +21,11 @@ final class PeerCallsTest {
 
     private final PeerCalls<String> calls =
             new PeerCalls<>((node, message) ->
-                    node != UNREACHABLE && sent.add(new MessageReader(message).int64()));
+                    node != UNREACHABLE && sent.add(new MessageReader(message).readLong()));
 
     private PeerCalls<String>.Call open(int node) {
-        return calls.open(node, number -> new MessageWriter(Long.BYTES).int64(number).toBytes());
+        return calls.open(
+                node, number -> new MessageWriter(Long.BYTES).writeLong(number).toBytes());
     }
 
     private PeerCalls<String>.Call send(int node) {
@@ -86,7 +87,7 @@ final class PeerCallsTest {
         FutureTask<String> waiting = awaitInBackground(send(1));
         var other = send(2);
 
-        calls.onGone(1);
+        calls.onNodeDown(1);
 
         assertThatThrownBy(waiting::get)
                 .cause()
@@ -137,7 +138,7 @@ final class PeerCallsTest {
 
         calls.onReply(1, sent.getFirst(), "reply");
         assertThat(done).hasValue(1);
-        calls.onGone(2);
+        calls.onNodeDown(2);
         assertThat(done).hasValue(2);
         opened.forEach(call -> call.close());
         assertThat(done).hasValue(3);

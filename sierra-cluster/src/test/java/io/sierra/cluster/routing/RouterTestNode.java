@@ -37,7 +37,7 @@ final class RouterTestNode {
     final Deque<AppendRequest> accepted = new ArrayDeque<>();
 
     /** Failure with which the local log rejects appends; null to accept them. */
-    @Nullable Failure refusal;
+    @Nullable Failure rejection;
 
     /** Whether the {@link AppendFeatureGate} lets appends pass. */
     boolean isGateOpen = true;
@@ -73,10 +73,10 @@ final class RouterTestNode {
     }
 
     private @Nullable Failure accept(AppendRequest request) {
-        if (refusal == null) {
+        if (rejection == null) {
             accepted.add(request);
         }
-        return refusal;
+        return rejection;
     }
 
     private boolean send(int node, byte[] message) {
@@ -88,7 +88,7 @@ final class RouterTestNode {
 
     private final class TestVisibility implements CommitVisibility {
         @Override
-        public long confirmedEnd(int partitionId) {
+        public long committedEnd(int partitionId) {
             return visibleEnd;
         }
 
@@ -155,12 +155,12 @@ final class RouterTestNode {
     }
 
     /** Fails the oldest accepted append. */
-    void refuse(Failure failure) {
+    void reject(Failure failure) {
         answer(accepted.remove(), new Refused(failure));
     }
 
     static void answer(AppendRequest request, AppendResult result) {
-        request.sink().completed(request, result);
+        request.sink().onCompleted(request, result);
         request.sink().flush();
     }
 }

@@ -34,12 +34,12 @@ final class RoutingSimulation {
             List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
 
     private final List<EventId> log = new ArrayList<>();
-    private final Deque<Unconfirmed> unconfirmed = new ArrayDeque<>();
-    private int confirmedEnd;
+    private final Deque<Uncommitted> unconfirmed = new ArrayDeque<>();
+    private int committedEnd;
     private int leader = LeaderLookup.NONE;
     private boolean isHealed;
 
-    private record Unconfirmed(AppendRequest request, int sequence) {}
+    private record Uncommitted(AppendRequest request, int sequence) {}
 
     RoutingSimulation(long seed) {
         random = new Random(seed);
@@ -56,7 +56,7 @@ final class RoutingSimulation {
             } else if (dice < 800) {
                 processNext(node);
             } else if (dice < 900) {
-                confirm();
+                commit();
             } else if (dice < 960) {
                 node.pass(Duration.ofMillis(random.nextInt(100)));
             } else if (dice < 990) {
@@ -64,9 +64,9 @@ final class RoutingSimulation {
             } else if (dice < 993) {
                 changeLeader(random.nextInt(-1, nodes.size()));
             } else if (dice < 997) {
-                node.refusal = node.refusal == null ? new Failure.MailboxFull(0) : null;
+                node.rejection = node.rejection == null ? new Failure.MailboxFull(0) : null;
             } else {
-                node.router.onGone(random.nextInt(nodes.size()));
+                node.router.onNodeDown(random.nextInt(nodes.size()));
             }
         }
         heal();
@@ -100,8 +100,8 @@ final class RoutingSimulation {
         if (request == null) {
             return;
         }
-        if (node.index != leader || RoutedAppend.followsRetry(request) || defersAppend()) {
-            node.refuse(new Failure.NoLeader(PARTITION));
+        if (node.index != leader || RoutedAppend.isBehindPendingRetry(request) || defersAppend()) {
+            node.reject(new Failure.NoLeader(PARTITION));
             return;
         }
         node.accepted.remove();
@@ -111,7 +111,7 @@ final class RoutingSimulation {
             sequence = log.size();
             log.add(id);
         }
-        unconfirmed.add(new Unconfirmed(request, sequence));
+        unconfirmed.add(new Uncommitted(request, sequence));
     }
 
     /** Returns true if the leader defers an append to its successor, as with a full disk. */
@@ -129,9 +129,9 @@ final class RoutingSimulation {
         }
     }
 
-    private void confirm() {
-        confirmedEnd = log.size();
-        for (Unconfirmed next = unconfirmed.poll(); next != null; next = unconfirmed.poll()) {
+    private void commit() {
+        committedEnd = log.size();
+        for (Uncommitted next = unconfirmed.poll(); next != null; next = unconfirmed.poll()) {
             RouterTestNode.answer(
                     next.request(), RouterTestNode.appended(next.request(), next.sequence()));
         }
@@ -141,26 +141,26 @@ final class RoutingSimulation {
         if (leader != LeaderLookup.NONE) {
             RouterTestNode old = nodes.get(leader);
             leader = LeaderLookup.NONE;
-            for (Unconfirmed next = unconfirmed.poll(); next != null; next = unconfirmed.poll()) {
+            for (Uncommitted next = unconfirmed.poll(); next != null; next = unconfirmed.poll()) {
                 old.accepted.addFirst(next.request());
-                old.refuse(new Failure.OutcomeUnknown(PARTITION));
+                old.reject(new Failure.OutcomeUnknown(PARTITION));
             }
         }
-        log.subList(random.nextInt(confirmedEnd, log.size() + 1), log.size()).clear();
-        confirmedEnd = log.size();
+        log.subList(random.nextInt(committedEnd, log.size() + 1), log.size()).clear();
+        committedEnd = log.size();
         leader = newLeader;
     }
 
     private void heal() {
         isHealed = true;
         changeLeader(0);
-        nodes.forEach(node -> node.refusal = null);
+        nodes.forEach(node -> node.rejection = null);
         nodes.forEach(node -> node.setLeader(PARTITION, leader));
         for (int round = 0; round < 200; round++) {
             for (RouterTestNode node : nodes) {
                 nodes.forEach(node::deliverTo);
                 processAll(node);
-                confirm();
+                commit();
                 node.pass(Duration.ofMillis(20));
             }
         }

@@ -52,7 +52,7 @@ final class TestClient implements AppendSink {
     }
 
     @Override
-    public void completed(AppendRequest request, AppendResult result) {
+    public void onCompleted(AppendRequest request, AppendResult result) {
         assertThat(answers.put(request, result)).as("an earlier answer").isNull();
         unflushed.add(request);
     }

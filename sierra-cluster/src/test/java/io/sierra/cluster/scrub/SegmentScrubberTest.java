@@ -125,7 +125,7 @@ final class SegmentScrubberTest {
             store.setSegmentCodec(SegmentCodec.ZSTD);
             store.engine()
                     .compressBeforeArchiving(
-                            store.engine().bucket(0).archive().segment(0), () -> false);
+                            store.engine().bucket(0).archiver().segmentId(0), () -> false);
         }
         byte[] intact = Files.readAllBytes(file("data.evts"));
         flip(file("data.evts"), intact.length - 100);
@@ -152,8 +152,8 @@ final class SegmentScrubberTest {
                 while (scrubber.status().readBytes() == 0) {
                     PollingSupport.pause();
                 }
-                bucket.startRemoval(Set.of(before.hasEvents(0) ? 0 : 2));
-                PartitionRemoval removal = Objects.requireNonNull(bucket.removal());
+                bucket.startPartitionRemoval(Set.of(before.hasEvents(0) ? 0 : 2));
+                PartitionRemoval removal = Objects.requireNonNull(bucket.activePartitionRemoval());
                 while (!removal.isDone() || scrubber.status().state().equals("running")) {
                     var _ = removal.advance();
                     PollingSupport.pause();
@@ -257,8 +257,8 @@ final class SegmentScrubberTest {
             assertThat(store.engine().bucket(0).status().segments()).isGreaterThan(2);
             SegmentScrubber scrubber =
                     new SegmentScrubber(directory, store.engine(), SLOW, /* isReplica= */ false);
-            scrubber.onDamagedFrame(0, FrameLocation.pack(0, 5_000));
-            scrubber.onDamagedFrame(0, FrameLocation.pack(1, 5_000));
+            scrubber.onCorruptFrame(0, FrameLocation.pack(0, 5_000));
+            scrubber.onCorruptFrame(0, FrameLocation.pack(1, 5_000));
             while (store.engine().failureOf(0) == null && store.engine().failureOf(2) == null) {
                 PollingSupport.pause();
             }

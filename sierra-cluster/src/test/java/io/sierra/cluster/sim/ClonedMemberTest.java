@@ -45,7 +45,8 @@ final class ClonedMemberTest {
         partition.run(2_000);
         partition.append(1);
         assertThat(partition.hasJoined()).isFalse();
-        assertThat(partition.leader.replica.watermark()).isEqualTo(partition.leader.log.size());
+        assertThat(partition.leader.replica.committedIndex())
+                .isEqualTo(partition.leader.log.size());
     }
 
     @Test
@@ -82,7 +83,7 @@ final class ClonedMemberTest {
                             List.of(partition.leader.member, partition.joining.member), 0));
         }
         partition.joining.install(partition.leader.crashImage(), partition.stage.now());
-        long committed = partition.joining.replica.watermark();
+        long committed = partition.joining.replica.committedIndex();
         assertThat(committed).isGreaterThan(HISTORY);
 
         assertAnswer(
@@ -114,7 +115,7 @@ final class ClonedMemberTest {
         }
 
         void join() {
-            leader.replica.setTarget(List.of(leader.member, joining.member));
+            leader.replica.setTargetVoters(List.of(leader.member, joining.member));
         }
 
         boolean hasJoined() {

@@ -25,13 +25,13 @@ final class InvariantChecker {
     /** By index: the hash of the committed log up to that index. */
     private final List<Long> confirmed = new ArrayList<>();
 
-    private final List<SimulatedEntry> confirmedEntries = new ArrayList<>();
+    private final List<SimulatedEntry> committedEntries = new ArrayList<>();
 
     /** By index: the term in which the entry was first committed. */
-    private final List<Long> confirmedIn = new ArrayList<>();
+    private final List<Long> committedIn = new ArrayList<>();
 
     /** By event id: the index at which the event was last committed. */
-    private final Map<Integer, Long> confirmedEvents = new HashMap<>();
+    private final Map<Integer, Long> committedEvents = new HashMap<>();
 
     /** By entry index: the index of the first committed tombstone that erases or expires it. */
     private final Map<Long, Long> erasures = new HashMap<>();
@@ -87,9 +87,9 @@ final class InvariantChecker {
         return gone.contains(point);
     }
 
-    private boolean isForgotten(long confirmedIndex) {
-        long term = confirmedEntries.get((int) confirmedIndex - 1).term();
-        return isForgotten(new TermIndex(term, confirmedIndex));
+    private boolean isForgotten(long committedIndex) {
+        long term = committedEntries.get((int) committedIndex - 1).term();
+        return isForgotten(new TermIndex(term, committedIndex));
     }
 
     /** Checks that a term has only one leader, and that it has all committed entries. */
@@ -97,15 +97,15 @@ final class InvariantChecker {
         String who = member + " in start " + start;
         String other = leaderships.putIfAbsent(term, who);
         if (other == null && !isRolledBack) {
-            requireAllConfirmedBefore(term, log);
+            requireAllCommittedBefore(term, log);
         } else if (other != null && !other.equals(who)) {
             throw violation("two leaderships in term %d: %s and %s".formatted(term, other, who));
         }
     }
 
-    private void requireAllConfirmedBefore(long term, SimulatedLog log) {
+    private void requireAllCommittedBefore(long term, SimulatedLog log) {
         for (int i = confirmed.size(); i > 0; i--) {
-            if (confirmedIn.get(i - 1) < term) {
+            if (committedIn.get(i - 1) < term) {
                 if (log.size() < i || log.hashAt(i) != confirmed.get(i - 1)) {
                     throw violation(
                             "the leader of term %d lacks confirmed entry %d".formatted(term, i));
@@ -116,7 +116,7 @@ final class InvariantChecker {
     }
 
     /** Checks and records that a replica has committed the entries up to {@code to}. */
-    void confirmed(Member member, SimulatedLog log, long from, long to, long term) {
+    void onCommitted(Member member, SimulatedLog log, long from, long to, long term) {
         for (long index = from + 1; index <= to; index++) {
             SimulatedTrim expiry = log.entryAt(index).expiry();
             if (expiry != null) {
@@ -138,9 +138,9 @@ final class InvariantChecker {
             }
             SimulatedEntry entry = log.entryAt(index);
             confirmed.add(log.hashAt(index));
-            confirmedEntries.add(entry);
-            confirmedIn.add(term);
-            Long earlier = entry.eventId() > 0 ? confirmedEvents.put(entry.eventId(), index) : null;
+            committedEntries.add(entry);
+            committedIn.add(term);
+            Long earlier = entry.eventId() > 0 ? committedEvents.put(entry.eventId(), index) : null;
             if (earlier != null && !isForgotten(earlier)) {
                 throw violation("event %d is stored twice".formatted(entry.eventId()));
             }
@@ -181,7 +181,7 @@ final class InvariantChecker {
     private void sent(long previous, List<ReplicaLog.Entry> entries, long watermark) {
         long index = previous;
         for (ReplicaLog.Entry entry : entries) {
-            index += entry.span();
+            index += entry.indexCount();
             if (entry instanceof SimulatedExpiredRange) {
                 runsSent++;
             } else if (!((SimulatedEntry) entry).isErased()
@@ -227,7 +227,7 @@ final class InvariantChecker {
     void requireUnchanged(SimulatedLog log, long watermark) {
         for (long index = 1; index <= watermark && !isRolledBack; index++) {
             SimulatedEntry entry = log.entryAt(index);
-            SimulatedEntry original = confirmedEntries.get((int) index - 1);
+            SimulatedEntry original = committedEntries.get((int) index - 1);
             if (!Objects.equals(entry.configuration(), original.configuration())) {
                 throw violation("the list of voters in entry %d is lost".formatted(index));
             }
@@ -258,8 +258,8 @@ final class InvariantChecker {
             throw violation(
                     "event %d was told to be at %d and at %d".formatted(eventId, other, index));
         }
-        if (confirmedEntries.size() < index
-                || confirmedEntries.get((int) index - 1).eventId() != eventId) {
+        if (committedEntries.size() < index
+                || committedEntries.get((int) index - 1).eventId() != eventId) {
             throw violation("event %d was told to be at %d, but is not".formatted(eventId, index));
         }
     }
@@ -282,8 +282,8 @@ final class InvariantChecker {
         }
     }
 
-    int confirmedEvents() {
-        return confirmedEvents.size();
+    int committedEvents() {
+        return committedEvents.size();
     }
 
     int acknowledgedEvents() {
@@ -307,12 +307,12 @@ final class InvariantChecker {
         return leaderships.size();
     }
 
-    long confirmedIndex() {
+    long committedIndex() {
         return confirmed.size();
     }
 
     Optional<VoterConfiguration> committedConfiguration() {
-        for (SimulatedEntry entry : confirmedEntries.reversed()) {
+        for (SimulatedEntry entry : committedEntries.reversed()) {
             VoterConfiguration configuration = entry.configuration();
             if (configuration != null) {
                 return Optional.of(configuration);

@@ -34,7 +34,7 @@ final class PendingErasureTracker {
         }
     }
 
-    void confirm(long watermark) {
+    void commit(long watermark) {
         confirmed = watermark;
     }
 
@@ -45,13 +45,13 @@ final class PendingErasureTracker {
     }
 
     /** Returns true if a committed tombstone covers the entry (rule X3). */
-    boolean isConfirmed(long index) {
+    boolean isCommitted(long index) {
         Long tombstone = tombstones.get(index);
         return tombstone != null && tombstone <= confirmed;
     }
 
     /** Returns the indexes in a range that committed tombstones allow to be compacted (rule X3). */
-    List<Long> confirmedIn(long first, long end) {
+    List<Long> committedIn(long first, long end) {
         return tombstones.isEmpty() || tombstones.lastKey() < first
                 ? List.of()
                 : tombstones.subMap(first, end).entrySet().stream()

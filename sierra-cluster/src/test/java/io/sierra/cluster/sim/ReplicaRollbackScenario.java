@@ -50,7 +50,7 @@ final class ReplicaRollbackScenario {
         List<Member> target = nodes.stream().map(node -> node.member).toList();
         for (SimulatedNode node : nodes) {
             if (node.replica != null) {
-                node.replica.setTarget(target);
+                node.replica.setTargetVoters(target);
                 node.reincarnateIfRequested(time.now());
             }
         }
@@ -71,7 +71,7 @@ final class ReplicaRollbackScenario {
             if (copy != null) {
                 node.setBack(copy);
             }
-            known.put(node, node.entriesKnownToBeConfirmed());
+            known.put(node, node.entriesKnownToBeCommitted());
         }
         Collections.shuffle(stopped, random);
         for (SimulatedNode node : stopped) {
@@ -89,7 +89,7 @@ final class ReplicaRollbackScenario {
     private void requireNothingLostInSilence() {
         for (SimulatedNode node : nodes) {
             PartitionReplica replica = Objects.requireNonNull(node.replica);
-            long from = replica.divergedFrom();
+            long from = replica.firstDivergentIndex();
             long index = 0;
             for (SimulatedEntry entry : known.getOrDefault(node, List.of())) {
                 index++;
@@ -104,7 +104,8 @@ final class ReplicaRollbackScenario {
                 for (SimulatedNode other : nodes) {
                     boolean isTold =
                             (from > 0 && index >= from)
-                                    || Objects.requireNonNull(other.replica).divergedFrom() > 0;
+                                    || Objects.requireNonNull(other.replica).firstDivergentIndex()
+                                            > 0;
                     if (!isTold && !has(other, index, entry)) {
                         throw InvariantChecker.violation(
                                 "%s lacks entry %d, which %s has, and no node reports a conflict"
@@ -126,7 +127,8 @@ final class ReplicaRollbackScenario {
     private void requireProgress() {
         long agreeing =
                 nodes.stream()
-                        .filter(node -> Objects.requireNonNull(node.replica).divergedFrom() == 0)
+                        .filter(node ->
+                                Objects.requireNonNull(node.replica).firstDivergentIndex() == 0)
                         .count();
         int before = clients.knownEvents();
         pass(RECOVERY_MILLIS);

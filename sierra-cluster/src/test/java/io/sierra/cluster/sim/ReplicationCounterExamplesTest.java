@@ -45,7 +45,7 @@ final class ReplicationCounterExamplesTest {
         stage.dropAll();
         c.loseDisk(c.member.incarnation());
         c.start(stage.now());
-        c.replica.setFloor(floor);
+        c.replica.setDeletedLogFloor(floor);
 
         stage.campaign(b, c);
         assertThat(stage.isLeading(b)).isFalse();
@@ -55,7 +55,7 @@ final class ReplicationCounterExamplesTest {
 
     @Test // rule M7 in replication.md
     void replicaThatIsCopyingItsDeletedLogAgain_doesNotCampaign() {
-        c.replica.setFloor(new TermIndex(1, 5));
+        c.replica.setDeletedLogFloor(new TermIndex(1, 5));
         stage.campaign(c, b);
         assertThat(stage.isLeading(c)).isFalse();
     }
@@ -80,19 +80,19 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(a, b);
         stage.dropAll();
         a.log.searchedEnd = a.log.size();
-        long watermark = c.replica.watermark();
+        long watermark = c.replica.committedIndex();
 
         for (int i = 0; i < 10; i++) {
             stage.exchange(a, c);
         }
         assertThat(stage.isLeading(a)).isTrue();
         assertThat(c.replica.leader()).isEqualTo(a.member);
-        assertThat(c.replica.watermark()).isEqualTo(watermark);
+        assertThat(c.replica.committedIndex()).isEqualTo(watermark);
 
         a.log.searchedEnd = 0;
         stage.exchange(a, c);
         assertThat(ScriptedCluster.terms(c)).isEqualTo(ScriptedCluster.terms(a));
-        assertThat(c.replica.watermark()).isEqualTo(a.log.size());
+        assertThat(c.replica.committedIndex()).isEqualTo(a.log.size());
     }
 
     @Test // rule A10 in replication.md
@@ -130,8 +130,8 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(a, b);
         stage.exchange(a, c);
         // B starts an election, and C's promise is in flight when C loses its disk.
-        b.replica.onNodeGone(stage.now(), a.index);
-        c.replica.onNodeGone(stage.now(), a.index);
+        b.replica.onNodeDown(stage.now(), a.index);
+        c.replica.onNodeDown(stage.now(), a.index);
         stage.pass(50);
         stage.tick(b);
         stage.deliver(b, c);
@@ -142,11 +142,11 @@ final class ReplicationCounterExamplesTest {
         assertThat(stage.inFlight(c, b)).hasSize(1);
         c.loseDisk(99);
         c.start(stage.now());
-        a.replica.setTarget(List.of(a.member, b.member, c.member));
+        a.replica.setTargetVoters(List.of(a.member, b.member, c.member));
         stage.append(a, 1);
         stage.exchange(a, c); // C catches up, but is not a voter yet
         assertThat(c.log.indexOf(1)).isPositive();
-        assertThat(a.replica.watermark()).isLessThan(a.log.indexOf(1));
+        assertThat(a.replica.committedIndex()).isLessThan(a.log.indexOf(1));
         stage.deliver(c, b);
         assertThat(stage.isLeading(b)).isTrue(); // safe, as B has all committed entries
     }
@@ -188,7 +188,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(b, c);
         stage.append(b, 3);
         stage.exchange(b, c);
-        assertThat(b.replica.watermark()).isEqualTo(b.log.indexOf(3));
+        assertThat(b.replica.committedIndex()).isEqualTo(b.log.indexOf(3));
         stage.elect(a, c);
         assertThat(a.log.indexOf(3)).isEqualTo(b.log.indexOf(3));
         assertThat(a.log.indexOf(1)).isZero();
@@ -209,14 +209,14 @@ final class ReplicationCounterExamplesTest {
     void leadersOwnLog_countsTowardsQuorumOnlyAfterSync() {
         stage.elect(a, b);
         stage.exchange(a, b);
-        long before = a.replica.watermark();
+        long before = a.replica.committedIndex();
         stage.append(a, 1);
         stage.deliver(a, b);
         stage.sync(b);
         stage.deliver(b, a);
-        assertThat(a.replica.watermark()).isEqualTo(before);
+        assertThat(a.replica.committedIndex()).isEqualTo(before);
         stage.sync(a);
-        assertThat(a.replica.watermark()).isEqualTo(a.log.indexOf(1));
+        assertThat(a.replica.committedIndex()).isEqualTo(a.log.indexOf(1));
     }
 
     /** Node A has two entries that node B lacks, so the heartbeat verifies only the first index. */
@@ -237,7 +237,7 @@ final class ReplicationCounterExamplesTest {
         ReplicationMessage.Ack ack = (ReplicationMessage.Ack) acks(stage.inFlight(a, b)).getFirst();
         assertThat(ack.ok()).isTrue();
         assertThat(ack.match()).isEqualTo(1);
-        assertThat(a.replica.watermark()).isEqualTo(1);
+        assertThat(a.replica.committedIndex()).isEqualTo(1);
     }
 
     @Test // counterexample x11 in replication.md
@@ -290,7 +290,7 @@ final class ReplicationCounterExamplesTest {
                 new ReplicationMessage.Ack(
                         a.replica.term(), round, a.replica.term(), true, first, first));
         stage.sync(a);
-        assertThat(a.replica.watermark()).isLessThan(first);
+        assertThat(a.replica.committedIndex()).isLessThan(first);
     }
 
     private VoterConfiguration configurationOf(SimulatedNode node) {
@@ -302,7 +302,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.exchange(a, c);
-        a.replica.setTarget(List.of(a.member));
+        a.replica.setTargetVoters(List.of(a.member));
         stage.pass(100);
         stage.tick(a);
         assertThat(configurationOf(a).voters()).hasSize(2);
@@ -321,7 +321,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(b, a);
         stage.exchange(b, a); // commits the voter list, and A learns that
         stage.elect(a, c);
-        a.replica.setTarget(List.of(a.member, b.member));
+        a.replica.setTargetVoters(List.of(a.member, b.member));
         stage.pass(100);
         stage.tick(a);
         assertThat(configurationOf(a).voters()).hasSize(3);
@@ -337,7 +337,7 @@ final class ReplicationCounterExamplesTest {
         Member lost = c.member;
         c.loseDisk(99);
         c.start(stage.now());
-        a.replica.setTarget(List.of(a.member, b.member, c.member));
+        a.replica.setTargetVoters(List.of(a.member, b.member, c.member));
         stage.pass(100);
         stage.tick(a);
         assertThat(configurationOf(a).voters())
@@ -357,7 +357,7 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(a, b);
         c.loseDisk(99);
         c.start(stage.now());
-        a.replica.setTarget(List.of(a.member, b.member, c.member));
+        a.replica.setTargetVoters(List.of(a.member, b.member, c.member));
         stage.append(a, 1);
         for (int i = 0; i < 3; i++) {
             stage.deliver(a, c);
@@ -375,7 +375,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(a, c);
         stage.append(a, 1);
         stage.exchange(a, c);
-        assertThat(a.replica.watermark()).isEqualTo(a.log.indexOf(1));
+        assertThat(a.replica.committedIndex()).isEqualTo(a.log.indexOf(1));
         a.loseDisk(99);
         a.start(stage.now());
         stage.campaign(b, a);
@@ -398,7 +398,7 @@ final class ReplicationCounterExamplesTest {
         c.install(a.crashImage(), stage.now()); // the same entries, but an earlier promise
         stage.append(a, 1);
         stage.exchange(a, c);
-        assertThat(a.replica.watermark()).isEqualTo(a.log.indexOf(1));
+        assertThat(a.replica.committedIndex()).isEqualTo(a.log.indexOf(1));
         assertThat(b.replica.term()).isGreaterThan(a.replica.term());
         assertThat(stage.isLeading(b)).isTrue();
         assertThat(b.log.indexOf(1)).isZero();
@@ -431,7 +431,7 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(a, b);
         stage.append(a, 1);
         stage.exchange(a, c);
-        assertThat(a.replica.watermark()).isEqualTo(a.log.indexOf(1));
+        assertThat(a.replica.committedIndex()).isEqualTo(a.log.indexOf(1));
         stage.dropAll();
     }
 
@@ -450,15 +450,15 @@ final class ReplicationCounterExamplesTest {
     void deposedLeader_cannotVerifyItsLeadership() {
         stage.elect(a, b);
         stage.exchange(a, b);
-        long round = a.replica.nextRound();
+        long round = a.replica.requestHeartbeatRound();
         a.settle(stage.now());
         stage.dropAll();
         stage.elect(b, c);
         stage.append(b, 1);
         stage.exchange(b, c);
-        assertThat(a.replica.isEchoed(round)).isFalse();
+        assertThat(a.replica.isRoundAcknowledged(round)).isFalse();
         stage.exchange(a, b);
-        assertThat(a.replica.isEchoed(round)).isFalse();
+        assertThat(a.replica.isRoundAcknowledged(round)).isFalse();
     }
 
     @Test // rule A8 in replication.md
@@ -492,7 +492,7 @@ final class ReplicationCounterExamplesTest {
         c.start(stage.now());
         Member lost = c.member;
         for (int i = 0; i < 10; i++) {
-            a.replica.setTarget(List.of(a.member, b.member, c.member));
+            a.replica.setTargetVoters(List.of(a.member, b.member, c.member));
             stage.exchange(a, c);
             stage.exchange(a, b);
             c.reincarnateIfRequested(stage.now());
@@ -512,16 +512,16 @@ final class ReplicationCounterExamplesTest {
         stage.append(a, 1);
         stage.exchange(a, c);
         long forgotten = a.log.indexOf(1);
-        assertThat(a.replica.watermark()).isEqualTo(forgotten);
+        assertThat(a.replica.committedIndex()).isEqualTo(forgotten);
         stage.history.forget();
         c.setBack(copy);
         c.start(stage.now());
         stage.elect(b, c);
         stage.append(b, 2);
         stage.exchange(b, c);
-        assertThat(b.replica.watermark()).isEqualTo(b.log.indexOf(2));
+        assertThat(b.replica.committedIndex()).isEqualTo(b.log.indexOf(2));
         stage.exchange(b, a);
-        assertThat(a.replica.divergedFrom()).isEqualTo(forgotten);
+        assertThat(a.replica.firstDivergentIndex()).isEqualTo(forgotten);
         assertThat(a.log.indexOf(1)).isEqualTo(forgotten);
         stage.campaign(a, c);
         assertThat(stage.isLeading(a)).isFalse();
@@ -541,9 +541,9 @@ final class ReplicationCounterExamplesTest {
         stage.pass(5_000);
         a.replica.onTick(stage.now()); // A steps down for lack of responses
         assertThat(stage.isLeading(a)).isFalse();
-        long before = a.replica.writes();
+        long before = a.replica.lastWriteNumber();
         a.replica.onAppended(stage.now());
-        assertThat(a.replica.writes()).isGreaterThan(before);
+        assertThat(a.replica.lastWriteNumber()).isGreaterThan(before);
         stage.elect(b, c);
         stage.exchange(b, a);
         assertThat(a.log.indexOf(1)).isZero();
@@ -605,7 +605,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.exchange(a, c);
-        assertThat(b.replica.heardLeader()).isEqualTo(a.member);
+        assertThat(b.replica.reachableLeader()).isEqualTo(a.member);
         for (int i = 0; i < 50; i++) {
             stage.pass(100);
             for (SimulatedNode node : List.of(a, b)) {
@@ -617,12 +617,12 @@ final class ReplicationCounterExamplesTest {
             }
         }
         assertThat(stage.isLeading(a)).isTrue();
-        assertThat(c.replica.heardLeader()).isEqualTo(a.member);
-        assertThat(b.replica.heardLeader()).isNull();
+        assertThat(c.replica.reachableLeader()).isEqualTo(a.member);
+        assertThat(b.replica.reachableLeader()).isNull();
     }
 
     private void passToNextTick() {
-        stage.pass(Math.max(1, a.replica.dueAt() - stage.now()));
+        stage.pass(Math.max(1, a.replica.nextTickMillis() - stage.now()));
         stage.tick(a);
     }
 
@@ -634,10 +634,10 @@ final class ReplicationCounterExamplesTest {
         a.log.writeConfiguration(a.replica.term(), new VoterConfiguration(all, /* serveFrom= */ 5));
         a.replica.onAppended(stage.now());
         stage.exchange(a, b);
-        assertThat(a.replica.isServing()).isFalse();
-        a.replica.setTarget(all);
+        assertThat(a.replica.isAcceptingAppends()).isFalse();
+        a.replica.setTargetVoters(all);
         stage.exchange(a, b);
-        assertThat(a.replica.isServing()).isTrue();
+        assertThat(a.replica.isAcceptingAppends()).isTrue();
     }
 
     /** A voter with a full disk starts an election only if no other candidate wins. */
@@ -646,7 +646,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(a, b);
         stage.crash(a);
         long term = a.replica.term();
-        a.replica.setFullNodes(stage.now(), Set.of(a.index));
+        a.replica.setDiskFullNodes(stage.now(), Set.of(a.index));
         for (int round = 0; round < 4; round++) {
             assertThat(a.replica.term()).isEqualTo(term);
             stage.pass(5_000);
@@ -663,9 +663,9 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(a, b);
         stage.exchange(a, c);
         stage.dropAll();
-        a.replica.setFullNodes(stage.now(), Set.of(a.index));
+        a.replica.setDiskFullNodes(stage.now(), Set.of(a.index));
         assertThat(stage.inFlight(a, b).size() + stage.inFlight(a, c).size()).isEqualTo(1);
-        assertThat(a.replica.isChangingHands()).isTrue();
+        assertThat(a.replica.isInLeadershipTransition()).isTrue();
     }
 
     @Test // rule S3 in replication.md
@@ -674,8 +674,8 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(a, b);
         stage.exchange(a, c);
         stage.dropAll();
-        a.replica.setFullNodes(stage.now(), Set.of(b.index));
-        a.replica.handOver(stage.now());
+        a.replica.setDiskFullNodes(stage.now(), Set.of(b.index));
+        a.replica.transferLeadership(stage.now());
         assertThat(stage.inFlight(a, b)).isEmpty();
         assertThat(stage.inFlight(a, c))
                 .hasOnlyElementsOfType(ReplicationMessage.Campaign.class)
@@ -685,12 +685,12 @@ final class ReplicationCounterExamplesTest {
     @Test // rule S3 in replication.md
     void allDisksFull_leaderKeepsServing() {
         stage.elect(b, c);
-        b.replica.setFullNodes(stage.now(), Set.of(a.index, b.index, c.index));
+        b.replica.setDiskFullNodes(stage.now(), Set.of(a.index, b.index, c.index));
         for (int i = 0; i < 30; i++) {
             stage.exchange(b, a);
             stage.exchange(b, c);
         }
-        assertThat(b.replica.isServing()).isTrue();
+        assertThat(b.replica.isAcceptingAppends()).isTrue();
     }
 
     /** A successor must win a pre-vote before it raises the term. */
@@ -736,19 +736,19 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(b, c);
         stage.dropAll();
         long start = stage.now();
-        long refusals = 0;
+        long rejections = 0;
         while (a.log.indexOf(100) == 0) {
             stage.pass(1);
             stage.tick(b);
             stage.deliver(b, a);
             stage.sync(a);
-            refusals +=
+            rejections +=
                     acks(stage.inFlight(a, b)).stream()
                             .filter(ack -> !((ReplicationMessage.Ack) ack).ok())
                             .count();
             stage.deliver(a, b);
         }
-        assertThat(refusals).isEqualTo(1);
+        assertThat(rejections).isEqualTo(1);
         assertThat(stage.now() - start).isLessThanOrEqualTo(105); // one heartbeat plus a few steps
         assertThat(a.log.indexOf(1)).isZero();
     }
@@ -764,7 +764,7 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(a, b);
         assertThat(a.log.shows(erased)).isFalse();
         stage.crash(a);
-        assertThat(a.replica.watermark()).isLessThan(a.log.indexOf(2));
+        assertThat(a.replica.committedIndex()).isLessThan(a.log.indexOf(2));
         assertThat(a.log.shows(erased)).isFalse();
     }
 
@@ -852,7 +852,7 @@ final class ReplicationCounterExamplesTest {
 
     /** Returns how many indexes each entry covers when the node sends its whole log. */
     private static List<Long> spans(SimulatedNode node) {
-        return node.log.entriesFrom(1).stream().map(ReplicaLog.Entry::span).toList();
+        return node.log.entriesFrom(1).stream().map(ReplicaLog.Entry::indexCount).toList();
     }
 
     private static void assertSameLog(SimulatedNode node, SimulatedNode leader) {
@@ -927,7 +927,7 @@ final class ReplicationCounterExamplesTest {
         stage.crash(c);
         appendAll(a, 3, 5);
         makeRuns(a, b, 1, 5);
-        assertThat(c.replica.watermark()).isLessThan(c.log.indexOf(1));
+        assertThat(c.replica.committedIndex()).isLessThan(c.log.indexOf(1));
         stage.crash(a);
         stage.elect(c, a);
         assertThat(stage.history.runsCut()).isEqualTo(1);
@@ -1039,7 +1039,7 @@ final class ReplicationCounterExamplesTest {
     void expiredRangeBeyondCommitIndex_isNotPartlyOverwritten() {
         long third = divergeInsideARun();
         stage.exchange(b, a);
-        assertThat(a.replica.divergedFrom()).isEqualTo(third);
+        assertThat(a.replica.firstDivergentIndex()).isEqualTo(third);
         assertThat(spans(a)).containsExactly(1L, 1L, 5L, 1L);
     }
 
@@ -1064,7 +1064,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(c, b);
         stage.append(c, 7);
         stage.exchange(c, b);
-        assertThat(c.replica.watermark()).isEqualTo(third + 1);
+        assertThat(c.replica.committedIndex()).isEqualTo(third + 1);
         stage.history.forget();
         b.setBack(copy);
         b.start(stage.now());
@@ -1082,7 +1082,7 @@ final class ReplicationCounterExamplesTest {
                         term, round, beforeRun, a.log.entriesFrom(3), a.log.size()));
         assertThat(c.log.size()).isEqualTo(third + 1);
         stage.exchange(a, c);
-        assertThat(c.replica.divergedFrom()).isEqualTo(third);
+        assertThat(c.replica.firstDivergentIndex()).isEqualTo(third);
     }
 
     /** Returns the index of the only node that may lead in a term. */

@@ -179,10 +179,10 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
         for (SimulatedNode node : nodes) {
             if (node.replica != null) {
                 if (!hasFixedMembers && random.nextInt(5) == 0) {
-                    node.replica.setTarget(target());
+                    node.replica.setTargetVoters(target());
                 }
                 if (random.nextInt(5) == 0) {
-                    node.replica.setFullNodes(time.now(), fullNodes());
+                    node.replica.setDiskFullNodes(time.now(), fullNodes());
                 }
                 node.replica.onTick(time.now());
                 node.settle(time.now());
@@ -337,7 +337,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
         runFor(RECOVERY_MILLIS);
         mustNotLead = isFull ? full : null;
         int events = history.acknowledgedEvents();
-        long confirmed = history.confirmedIndex();
+        long confirmed = history.committedIndex();
         runFor(QUIET_MILLIS);
         requireErased(confirmed);
         if (history.acknowledgedEvents() < events + QUIET_MILLIS / CLIENT_MILLIS / 4) {
@@ -353,7 +353,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     /** Requires every reachable replica to have applied all tombstones up to an index. */
     private void requireErased(long confirmed) {
         for (SimulatedNode node : nodes) {
-            long watermark = node.replica == null ? 0 : node.replica.watermark();
+            long watermark = node.replica == null ? 0 : node.replica.committedIndex();
             if (watermark >= confirmed) {
                 node.log.rewrite(watermark);
                 node.log.makeRuns(1, watermark);
@@ -438,7 +438,8 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     String summary() {
         long diverged =
                 nodes.stream()
-                        .filter(node -> node.replica != null && node.replica.divergedFrom() > 0)
+                        .filter(node ->
+                                node.replica != null && node.replica.firstDivergentIndex() > 0)
                         .count();
         return ("%d replicas, %d leaderships, %d events confirmed, %d acknowledged, %d refused,"
                         + " %d logs with events that others have forgotten,"
@@ -446,9 +447,9 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
                 .formatted(
                         nodes.size(),
                         history.leaderships(),
-                        history.confirmedEvents(),
+                        history.committedEvents(),
                         history.acknowledgedEvents(),
-                        clients.refusals(),
+                        clients.rejections(),
                         diverged,
                         history.runsSent(),
                         history.runsCut(),

@@ -37,7 +37,7 @@ record SimulatedExpiredRange(List<SimulatedEntry> parts, boolean isCut)
     }
 
     @Override
-    public long span() {
+    public long indexCount() {
         return parts.size();
     }
 

@@ -123,7 +123,7 @@ final class SimulatedLog implements ReplicaLog {
     }
 
     @Override
-    public long lastGoneIndex() {
+    public long lastExpiredOrLostIndex() {
         return lastGoneIndex;
     }
 
@@ -133,23 +133,23 @@ final class SimulatedLog implements ReplicaLog {
     }
 
     @Override
-    public long knownTermAt(long index) {
+    public long cachedTermAt(long index) {
         return termAt(index);
     }
 
     @Override
-    public boolean isAtHand(long index) {
+    public boolean isEntryReadyToRead(long index) {
         return index >= searchedEnd;
     }
 
     @Override
-    public boolean isTermAtHand(long index) {
-        return index == 0 || isAtHand(index);
+    public boolean isTermReadyToRead(long index) {
+        return index == 0 || isEntryReadyToRead(index);
     }
 
     @Override
     public List<Entry> entriesFrom(long index) {
-        if (!isAtHand(index)) {
+        if (!isEntryReadyToRead(index)) {
             throw InvariantChecker.violation(
                     "entry %d is read before it is found".formatted(index));
         }
@@ -157,7 +157,7 @@ final class SimulatedLog implements ReplicaLog {
         long next = index;
         while (next <= size() && found.size() < ENTRIES_IN_A_MESSAGE) {
             found.add(toSend(next));
-            next += found.getLast().span();
+            next += found.getLast().indexCount();
         }
         return found;
     }
@@ -175,7 +175,7 @@ final class SimulatedLog implements ReplicaLog {
     Entry toSend(long index) {
         SimulatedEntry entry = entryAt(index);
         if (!entry.isGone()) {
-            return erasures.isConfirmed(index) ? entry.erased() : entry; // rule X2
+            return erasures.isCommitted(index) ? entry.erased() : entry; // rule X2
         }
         int end = (int) index;
         while (end < entries.size() && entries.get(end).form() == SimulatedEntry.Form.IN_RUN) {
@@ -250,14 +250,14 @@ final class SimulatedLog implements ReplicaLog {
 
     /** Compacts the log up to an index, removing erased contents. */
     void rewrite(long last) {
-        for (long index : erasures.confirmedIn(1, last + 1)) {
+        for (long index : erasures.committedIn(1, last + 1)) {
             replace(index, entryAt(index).erased());
         }
     }
 
     /** Compacts part of the log, merging expired entries into expired ranges (rule X5). */
     void makeRuns(long first, long last) {
-        for (long index : expiries.confirmedIn(first, last + 1)) {
+        for (long index : expiries.committedIn(first, last + 1)) {
             indexByEvent.remove(entryAt(index).eventId(), index);
             boolean startsRun = index == first || !entryAt(index - 1).isGone();
             replace(index, entryAt(index).gone(startsRun));
@@ -282,12 +282,12 @@ final class SimulatedLog implements ReplicaLog {
     }
 
     @Override
-    public boolean hasRoomToLead() {
+    public boolean hasDiskSpaceToLead() {
         return room > 0;
     }
 
     @Override
-    public boolean writeStart(long term) {
+    public boolean writeTermStart(long term) {
         return write(entries.size() + 1L, List.of(new SimulatedEntry(term, 0, null))) > 0;
     }
 
@@ -314,10 +314,10 @@ final class SimulatedLog implements ReplicaLog {
     }
 
     @Override
-    public void confirm(long index) {
+    public void commitUpTo(long index) {
         confirmed.accept(index);
-        erasures.confirm(index);
-        expiries.confirm(index);
+        erasures.commit(index);
+        expiries.commit(index);
     }
 
     int unsyncedWrites() {

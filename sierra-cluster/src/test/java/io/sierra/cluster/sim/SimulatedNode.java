@@ -77,7 +77,7 @@ final class SimulatedNode implements ReplicaActions {
         this.history = history;
         this.network = network;
         this.random = random;
-        this.log = new SimulatedLog(history, entries, this::onConfirmed);
+        this.log = new SimulatedLog(history, entries, this::onCommitted);
     }
 
     int start() {
@@ -124,7 +124,7 @@ final class SimulatedNode implements ReplicaActions {
         answers.clear();
         isSyncing = false;
         int room = log.room;
-        log = new SimulatedLog(history, left, this::onConfirmed);
+        log = new SimulatedLog(history, left, this::onCommitted);
         log.room = room;
         notedWatermark = Math.min(notedWatermark, log.size());
     }
@@ -143,7 +143,7 @@ final class SimulatedNode implements ReplicaActions {
         notedWatermark = 0;
         highestWatermark = 0;
         member = new Member(index, newIncarnation);
-        log = new SimulatedLog(history, List.of(), this::onConfirmed);
+        log = new SimulatedLog(history, List.of(), this::onCommitted);
     }
 
     DiskCopy copyDisk() {
@@ -172,12 +172,12 @@ final class SimulatedNode implements ReplicaActions {
         loseDisk(member.incarnation());
         durablePromise = copy.promise;
         notedWatermark = copy.notedWatermark;
-        log = new SimulatedLog(history, copy.entries, this::onConfirmed);
+        log = new SimulatedLog(history, copy.entries, this::onCommitted);
     }
 
     /** Returns the prefix of the log that the disk records as committed. */
-    List<SimulatedEntry> entriesKnownToBeConfirmed() {
-        long last = Math.max(notedWatermark, log.lastGoneIndex());
+    List<SimulatedEntry> entriesKnownToBeCommitted() {
+        long last = Math.max(notedWatermark, log.lastExpiredOrLostIndex());
         return LongStream.rangeClosed(1, last).mapToObj(log::entryAt).toList();
     }
 
@@ -204,11 +204,15 @@ final class SimulatedNode implements ReplicaActions {
         boolean isDirty =
                 log.unsyncedWrites() > 0
                         || !unsyncedPromises.isEmpty()
-                        || replica.writes() > syncedWrite;
+                        || replica.lastWriteNumber() > syncedWrite;
         if (isDirty && !isSyncing && !hasFailedDisk) {
             isSyncing = true;
             network.sync(
-                    this, starts, log.unsyncedWrites(), unsyncedPromises.size(), replica.writes());
+                    this,
+                    starts,
+                    log.unsyncedWrites(),
+                    unsyncedPromises.size(),
+                    replica.lastWriteNumber());
         }
         tellClients();
     }
@@ -232,12 +236,12 @@ final class SimulatedNode implements ReplicaActions {
         }
     }
 
-    private void onConfirmed(long to) {
+    private void onCommitted(long to) {
         PartitionReplica running = replica;
         if (to < watermark) {
             throw InvariantChecker.violation("the watermark of %s falls".formatted(member));
         }
-        history.confirmed(member, log, watermark, to, running == null ? 0 : running.term());
+        history.onCommitted(member, log, watermark, to, running == null ? 0 : running.term());
         watermark = to;
         highestWatermark = Math.max(highestWatermark, to);
     }
@@ -265,7 +269,7 @@ final class SimulatedNode implements ReplicaActions {
     }
 
     @Override
-    public void writePromise(long promised) {
+    public void persistTerm(long promised) {
         if (promised < durablePromise) {
             throw InvariantChecker.violation("%s takes a promise back".formatted(member));
         }
@@ -273,7 +277,7 @@ final class SimulatedNode implements ReplicaActions {
     }
 
     @Override
-    public void onForgotten() {
+    public void onDataLossReported() {
         hasForgotten = true;
     }
 
@@ -296,7 +300,7 @@ final class SimulatedNode implements ReplicaActions {
     /** Handles a client's request, which may be a retry. */
     void request(long nowMillis, SimulatedPartitionClients.AppendCall request) {
         PartitionReplica leader = replica;
-        if (leader == null || !leader.isServing()) {
+        if (leader == null || !leader.isAcceptingAppends()) {
             return;
         }
         long found = log.indexOf(request.eventId());
@@ -305,7 +309,11 @@ final class SimulatedNode implements ReplicaActions {
         } else if (request.expectedEvents() >= 0 && request.expectedEvents() != log.events()) {
             request.actualEvents(log.events());
             answers.add(
-                    new PendingReply(request, log.size(), leader.nextRound(), /* stored= */ false));
+                    new PendingReply(
+                            request,
+                            log.size(),
+                            leader.requestHeartbeatRound(),
+                            /* stored= */ false));
         } else if (log.room > 0) { // otherwise the client retries at the next leader
             long erases = log.indexOf(request.erasedEvent());
             SimulatedTrim expiry = request.expiryIn(log.size());
@@ -325,14 +333,14 @@ final class SimulatedNode implements ReplicaActions {
         }
         answers.removeIf(answer -> {
             if (answer.index() > watermark
-                    || (answer.round() > 0 && !leader.isEchoed(answer.round()))) {
+                    || (answer.round() > 0 && !leader.isRoundAcknowledged(answer.round()))) {
                 return false;
             }
             if (answer.stored()) {
                 history.acknowledged(answer.request().eventId(), answer.index());
                 answer.request().stored();
             } else {
-                answer.request().refused();
+                answer.request().onRejected();
             }
             return true;
         });

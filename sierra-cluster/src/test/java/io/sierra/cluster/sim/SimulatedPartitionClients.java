@@ -25,7 +25,7 @@ final class SimulatedPartitionClients {
     private int knownEvents;
 
     /** Number of version conflicts. */
-    private int refusals;
+    private int rejections;
 
     final class AppendCall {
         private final int eventId;
@@ -85,8 +85,8 @@ final class SimulatedPartitionClients {
         }
 
         /** Checks that a conflict reflects all events acknowledged before the request. */
-        void refused() {
-            refusals++;
+        void onRejected() {
+            rejections++;
             if (actualEvents < knownAtStart) {
                 throw InvariantChecker.violation(
                         "a client is told of %d events when %d were known"
@@ -154,7 +154,7 @@ final class SimulatedPartitionClients {
         return knownEvents;
     }
 
-    int refusals() {
-        return refusals;
+    int rejections() {
+        return rejections;
     }
 }

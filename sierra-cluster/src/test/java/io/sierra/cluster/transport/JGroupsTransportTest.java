@@ -66,7 +66,7 @@ class JGroupsTransportTest {
 
         TestNode first = nodes.getFirst();
         TestNode last = nodes.getLast();
-        first.transport().announce("changed".getBytes(UTF_8));
+        first.transport().setHandshake("changed".getBytes(UTF_8));
         assertThat(last.listener().next(Hello.class).text()).isEqualTo("changed");
 
         int count = 10_000;
@@ -115,7 +115,7 @@ class JGroupsTransportTest {
         TestNode older = start(1, null);
         Hello hello = first.listener().next(Hello.class);
         assertThat(older.listener().next(Hello.class).node()).isZero();
-        first.transport().select(1, hello.incarnation());
+        first.transport().selectIncarnation(1, hello.incarnation());
 
         TestNode second = make(1, /* port= */ firstPort + 2, null);
         second.transport().start(second.listener());
@@ -218,7 +218,7 @@ class JGroupsTransportTest {
                                 /* tlsAddress= */ "",
                                 "",
                                 Duration.ZERO));
-        transport.announce(("node " + node).getBytes(UTF_8));
+        transport.setHandshake(("node " + node).getBytes(UTF_8));
         TestNode made = new TestNode(node, transport, new RecordingListener());
         nodes.add(made);
         return made;

@@ -26,7 +26,7 @@ final class RecordingListener implements PeerTransport.Listener {
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
 
     @Override
-    public void onHello(int node, long incarnation, byte[] hello) {
+    public void onHandshake(int node, long incarnation, byte[] hello) {
         events.add(new Hello(node, incarnation, new String(hello, StandardCharsets.UTF_8)));
     }
 
@@ -41,7 +41,7 @@ final class RecordingListener implements PeerTransport.Listener {
     }
 
     @Override
-    public void onGone(int node, long incarnation) {
+    public void onNodeDown(int node, long incarnation) {
         events.add(new NodeDown(node, incarnation));
     }
 

@@ -13,7 +13,7 @@ public final class SendRoundProbe implements PeerLink.Owner {
     }
 
     @Override
-    public PeerLink.Hello hello() {
+    public PeerLink.Hello handshake() {
         return PeerLink.Hello.NONE;
     }
 
@@ -26,7 +26,7 @@ public final class SendRoundProbe implements PeerLink.Owner {
     public void send(PeerLink link, byte[] array, int length) {}
 
     @Override
-    public boolean onHello(PeerLink link, byte[] hello) {
+    public boolean onHandshake(PeerLink link, byte[] hello) {
         return true;
     }
 

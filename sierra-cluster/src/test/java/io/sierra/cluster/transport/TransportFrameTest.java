@@ -19,12 +19,12 @@ class TransportFrameTest {
             new PeerFrameReader(
                     new PeerFrameReader.Handler() {
                         @Override
-                        public void onHello(int number, int heard, byte[] hello) {
+                        public void onHandshake(int number, int heard, byte[] hello) {
                             hellos.add(number + " " + heard + " " + hello.length);
                         }
 
                         @Override
-                        public void onHeard(int number) {
+                        public void onHandshakeAcknowledged(int number) {
                             hellos.add("heard " + number);
                         }
 

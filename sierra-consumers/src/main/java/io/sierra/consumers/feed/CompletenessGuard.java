@@ -4,7 +4,7 @@ import io.sierra.consumers.feed.SequenceGapTracker.Range;
 import io.sierra.consumers.groups.delivery.RetryReader.PossibleGap;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiredRange;
@@ -64,7 +64,7 @@ public final class CompletenessGuard {
     /**
      * Checks the parts of failed streams that a page of retries would pass.
      *
-     * @throws RefusedException if an event that waits for its redelivery no longer exists
+     * @throws CommandRejectedException if an event that waits for its redelivery no longer exists
      */
     public void checkRetries(List<PossibleGap> gaps) throws IOException {
         for (PossibleGap gap : gaps) {
@@ -73,10 +73,10 @@ public final class CompletenessGuard {
                 continue;
             }
             if (isExpired(stream, gap)) {
-                throw new RefusedException(expired(RequiredStreams.describe(stream)));
+                throw new CommandRejectedException(expired(RequiredStreams.describe(stream)));
             }
             if (ExpiredEventDetector.hasLoss(reader, gap.partitionId(), gap.first(), gap.end())) {
-                throw new RefusedException(lost(gap.partitionId()));
+                throw new CommandRejectedException(lost(gap.partitionId()));
             }
         }
     }
@@ -93,7 +93,7 @@ public final class CompletenessGuard {
                             tombstone.firstSequence() <= tombstone.lastSequence()
                                     && tombstone.firstSequence() < gap.end()
                                     && gap.first() <= tombstone.lastSequence()
-                                    && tombstone.isAbout(stream);
+                                    && tombstone.mayCoverStream(stream);
                     return !isFound[0];
                 });
         return isFound[0];
@@ -102,7 +102,8 @@ public final class CompletenessGuard {
     /**
      * Checks the positions that {@code FROM} has resolved to.
      *
-     * @throws RefusedException if a start by time lies after expired events of that time or later
+     * @throws CommandRejectedException if a start by time lies after expired events of that time or
+     *     later
      */
     public static void checkStart(
             Start from, long[] positions, RequiredStreams required, EventReader reader)
@@ -116,12 +117,12 @@ public final class CompletenessGuard {
                                 required.expiredBy(RequiredStreams.narrowed(each, payload))
                                         != null);
         if (tombstone != null) {
-            throw new RefusedException(expired(required.expiredBy(tombstone)));
+            throw new CommandRejectedException(expired(required.expiredBy(tombstone)));
         }
     }
 
-    public static boolean hasCaused(RefusedException refusal) {
-        return refusal.text().startsWith("EXPIRED ");
+    public static boolean isGapError(CommandRejectedException rejection) {
+        return rejection.errorReply().startsWith("EXPIRED ");
     }
 
     private static String expired(@Nullable String streams) {

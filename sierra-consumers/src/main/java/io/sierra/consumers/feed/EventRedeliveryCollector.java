@@ -41,8 +41,9 @@ public final class EventRedeliveryCollector implements RetryReader.Sink {
     @Override
     public boolean tryAdd(EventView event, boolean mustBeAlone) {
         byte[] encoded = encoder.tryEncode(event);
-        encoder.charge(encoded == null ? 0 : encoded.length);
-        long eventBytes = FeedEventHeader.ofSelected(event, encoder.lastEscapeBytes()).sizeBytes();
+        encoder.adjustBufferedBytes(encoded == null ? 0 : encoded.length);
+        long eventBytes =
+                FeedEventHeader.ofSelected(event, encoder.lastEscapeOverheadBytes()).sizeBytes();
         if (!entries.isEmpty() && (mustBeAlone || bytes + eventBytes > maxBytes)) {
             return false;
         }
@@ -64,7 +65,7 @@ public final class EventRedeliveryCollector implements RetryReader.Sink {
     }
 
     /** Returns the part of the page that these events use. */
-    public PageLimit size() {
+    public PageLimit usedPageLimit() {
         return new PageLimit(entries.size(), bytes);
     }
 
@@ -74,7 +75,7 @@ public final class EventRedeliveryCollector implements RetryReader.Sink {
     }
 
     /** Returns true if a new event continues one of the released streams. */
-    public boolean isContinuedBy(EventView event) {
+    public boolean continuesReleasedStream(EventView event) {
         return !lastEvents.isEmpty() && lastEvents.containsKey(keyOf(event));
     }
 
@@ -83,7 +84,7 @@ public final class EventRedeliveryCollector implements RetryReader.Sink {
     }
 
     /** Returns the events in the feed's order: by time, and within a partition by sequence. */
-    public List<FeedPage.Entry> inFeedOrder() {
+    public List<FeedPage.Entry> entriesInFeedOrder() {
         List<TimedEntry> sorted = new ArrayList<>(entries);
         sorted.sort(Comparator.comparingLong(each -> each.entry.sequence()));
         Map<Integer, Long> latestNanos = new HashMap<>();
@@ -100,12 +101,14 @@ public final class EventRedeliveryCollector implements RetryReader.Sink {
      *
      * @param ends by partition id, the position after the page's new events
      */
-    public RetryReader.Batch with(RetryReader.Batch retries, long[] ends) {
+    public RetryReader.Batch mergeWithRetries(RetryReader.Batch retries, long[] ends) {
         List<RetriedEvent> events = new ArrayList<>(batch.events());
         if (allowsNewEvents()) {
             lastEvents.forEach((key, index) -> {
                 RetriedEvent last = events.get(index);
-                events.set(index, last.with(last.progress().extendedTo(ends[key.partitionId()])));
+                events.set(
+                        index,
+                        last.withProgress(last.progress().extendedTo(ends[key.partitionId()])));
             });
         }
         events.addAll(retries.events());

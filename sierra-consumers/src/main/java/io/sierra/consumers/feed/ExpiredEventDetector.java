@@ -87,11 +87,11 @@ public final class ExpiredEventDetector {
                 partitionId,
                 first < readFrom ? first : readTo,
                 (tombstone, _) -> {
-                    if (tombstone.isBookkeeping()) {
+                    if (tombstone.coversOnlySystemRecords()) {
                         lastBookkeeping = Math.max(lastBookkeeping, tombstone.lastSequence());
                     } else {
                         add(tombstone);
-                        tombstone.byStream().forEach(this::add);
+                        tombstone.splitByStream().forEach(this::add);
                         count[0] += tombstone.lastSequence() >= first ? 1 : 0;
                     }
                     return count[0] < MAX_TOMBSTONES;
@@ -112,9 +112,11 @@ public final class ExpiredEventDetector {
     /**
      * Returns true if a start by time would have been earlier, had no application event expired.
      */
-    public static boolean precede(Start from, long[] positions, EventReader reader)
-            throws IOException {
-        return findBeforeStart(from, positions, reader, (each, _) -> !each.isBookkeeping()) != null;
+    public static boolean hasExpiredEventsBeforeStart(
+            Start from, long[] positions, EventReader reader) throws IOException {
+        return findBeforeStart(
+                        from, positions, reader, (each, _) -> !each.coversOnlySystemRecords())
+                != null;
     }
 
     /** Returns a selected tombstone without which a start by time would have been earlier. */
@@ -173,13 +175,13 @@ public final class ExpiredEventDetector {
         long next = Long.MAX_VALUE;
         for (int pages = 1; continues[0] && next != ScanRange.NO_MORE; pages++) {
             if (pages % SLICE_PAGES == 0) {
-                ReadCancellation.beginNextSlice();
+                ReadCancellation.yieldToOtherReads();
             }
             ScanRange range = new ScanRange(0, next, /* isBackwards= */ true);
             next =
                     reader.scanStream(
                             Tombstone.STREAM,
-                            Tombstone.keyOf(partitionId),
+                            Tombstone.partitionKeyOf(partitionId),
                             range,
                             MAX_TOMBSTONES,
                             watermark,

@@ -3,7 +3,7 @@ package io.sierra.consumers.feed;
 import io.sierra.consumers.subscription.ConsumerBarrier;
 import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.ConsumerClock;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +40,9 @@ public final class FeedBarrier {
      * @param resume called when the barrier has passed or failed
      * @return true if the page must be read again later; false if it may be sent without {@code
      *     caught_up}
-     * @throws RefusedException if the page is empty and the barrier has failed
+     * @throws CommandRejectedException if the page is empty and the barrier has failed
      */
-    public boolean holdsBack(int[] partitionIds, boolean hasEvents, Runnable resume) {
+    public boolean shouldDelayPage(int[] partitionIds, boolean hasEvents, Runnable resume) {
         barrier.start(partitionIds, resume);
         long now = clock.nanoTime();
         if (startedNanos == null) {
@@ -53,7 +53,7 @@ public final class FeedBarrier {
             return failure == null && now - startedNanos < GRACE_NANOS;
         }
         if (failure != null) {
-            throw new RefusedException(failure);
+            throw new CommandRejectedException(failure);
         }
         return true;
     }

@@ -31,7 +31,7 @@ public abstract class FeedEventEncoder {
     /** Returns the most heap that the encoded events of a merge of partitions may take. */
     private static long heapBytesFor(int partitionCount) {
         return Math.min(
-                Share.EVENTS_PER_FEED_PAGE.bytes(),
+                Share.EVENTS_PER_FEED_PAGE.limitBytes(),
                 Math.max(MIN_HEAP_BYTES, HEAP_BYTES_PER_PARTITION * partitionCount));
     }
 
@@ -57,11 +57,11 @@ public abstract class FeedEventEncoder {
 
     protected abstract byte[] encode(EventView event);
 
-    /** Determines the {@link #lastEscapeBytes} of an event without encoding it. */
+    /** Determines the {@link #lastEscapeOverheadBytes} of an event without encoding it. */
     protected abstract void skip(EventView event);
 
     /** Returns how much the last event counts against a page's limit beyond its stored size. */
-    public abstract long lastEscapeBytes();
+    public abstract long lastEscapeOverheadBytes();
 
     boolean hasRoom() {
         return leftBytes > 0;
@@ -73,7 +73,7 @@ public abstract class FeedEventEncoder {
     }
 
     /** Counts heap that buffered events take or, if negative, have released. */
-    public void charge(long bytes) {
+    public void adjustBufferedBytes(long bytes) {
         leftBytes -= bytes;
     }
 }

@@ -76,7 +76,7 @@ public record FeedEventHeader(
             return EventHash.UNKNOWN;
         }
         ScanRange previous = ScanRange.ascending(position - 1, position - 1);
-        return FirstEventReader.inPartition(
+        return FirstEventReader.readFromPartition(
                         reader, partitionId, previous, position, event -> of(event).hash())
                 .orElse(EventHash.UNKNOWN);
     }

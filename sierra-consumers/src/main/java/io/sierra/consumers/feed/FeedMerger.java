@@ -3,7 +3,7 @@ package io.sierra.consumers.feed;
 import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.ScanSkipBudget;
 import java.io.IOException;
@@ -78,18 +78,18 @@ public final class FeedMerger {
     }
 
     /** Makes the page end before the first gap that the guard rejects. */
-    public void guardWith(CompletenessGuard guard) {
+    public void setCompletenessGuard(CompletenessGuard guard) {
         gaps.guardWith(guard);
     }
 
     /**
      * After {@link #merge}, fails a poll that has no events to return before a rejected gap.
      *
-     * @throws RefusedException if the page ends at such a gap
+     * @throws CommandRejectedException if the page ends at such a gap
      */
-    public void failAtGap() {
+    public void throwIfStoppedAtGap() {
         if (gapError != null) {
-            throw new RefusedException(gapError);
+            throw new CommandRejectedException(gapError);
         }
     }
 
@@ -102,7 +102,7 @@ public final class FeedMerger {
     public FeedPage merge(FeedToken start, long[] ends, PrefetchedPage prepared)
             throws IOException {
         open(start, ends, prepared);
-        boolean endsInGaps = takeTransactions() && skips.isSpent();
+        boolean endsInGaps = takeTransactions() && skips.isExhausted();
         FeedToken token = passed.isEmpty() && !endsInGaps ? start : start.copy();
         passed.forEach((partitionId, last) -> {
             token.next()[partitionId] = last.sequence() + 1;
@@ -130,7 +130,7 @@ public final class FeedMerger {
                 isFull =
                         skippedEvents >= MAX_SKIPPED_EVENTS
                                 || skippedBytes >= MAX_SKIPPED_BYTES
-                                || skips.isSpent();
+                                || skips.isExhausted();
             } else {
                 heads.add(cursor);
                 return false;
@@ -163,7 +163,7 @@ public final class FeedMerger {
     }
 
     /** Accounts for the events that begin the page. */
-    public void startAfter(PageLimit used) {
+    public void deductFromPageLimit(PageLimit used) {
         precedingEvents = used.events();
         bytes = used.bytes();
     }
@@ -173,23 +173,23 @@ public final class FeedMerger {
     }
 
     /** Leaves room for other events, unless that would split a transaction. */
-    public void reserve(long count) {
+    public void reserveEventSlots(long count) {
         if (count > 0) {
             laterLimit = new PageLimit(limit.events() - count, limit.bytes() / 2);
         }
     }
 
     /** After {@link #merge}, returns the room that the page has left. */
-    public PageLimit room() {
+    public PageLimit remainingPageLimit() {
         return new PageLimit(limit.events() - pageEvents(), limit.bytes() - bytes);
     }
 
     /** After {@link #merge}, returns the cursors that can prepare the next page, or null. */
-    public @Nullable PrefetchedPage remainder() {
+    public @Nullable PrefetchedPage cursorsForNextPage() {
         encoder.reset();
-        heads.forEach(cursor -> encoder.charge(cursor.bufferedBytes()));
-        return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps() && !skips.isSpent()
-                ? new PrefetchedPage(heads, encoder.heapBytes(), reader.handOverPrefetched())
+        heads.forEach(cursor -> encoder.adjustBufferedBytes(cursor.bufferedBytes()));
+        return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps() && !skips.isExhausted()
+                ? new PrefetchedPage(heads, encoder.heapBytes(), reader.transferPrefetchedEvents())
                 : null;
     }
 
@@ -200,7 +200,7 @@ public final class FeedMerger {
         IntStream.Builder behind = IntStream.builder();
         for (int id = 0; id < next.length; id++) {
             if (next[id] < ends[id]) { // a partition that ends with a jump may need no read
-                ends[id] = reader.jumps(id).skipBackward(ends[id]);
+                ends[id] = reader.sequenceJumps(id).skipBackward(ends[id]);
                 behind.add(id);
             }
         }

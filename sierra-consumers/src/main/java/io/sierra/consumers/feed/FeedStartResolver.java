@@ -9,8 +9,8 @@ import io.sierra.protocol.consumer.EventHash;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.DivergenceErrors;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionScan;
@@ -76,9 +76,9 @@ public final class FeedStartResolver {
     }
 
     /**
-     * Does a bounded part of the work; see {@link MultiPartitionLongPoll#attempt}.
+     * Does a bounded part of the work; see {@link MultiPartitionLongPoll#tryRead}.
      *
-     * @throws RefusedException if the token has diverged, or a leader is unavailable
+     * @throws CommandRejectedException if the token has diverged, or a leader is unavailable
      */
     public Outcome resolve(NodeReader reader, boolean mayWait, Runnable resume) throws IOException {
         if (!resumes) {
@@ -136,7 +136,7 @@ public final class FeedStartResolver {
             return Outcome.RETRY_SOON;
         }
         if (failure != null) {
-            throw new RefusedException(failure);
+            throw new CommandRejectedException(failure);
         }
         // The answers may have raised the watermarks after the caller compared them.
         for (int id : ahead) {
@@ -154,9 +154,10 @@ public final class FeedStartResolver {
     private void requireNoDiscardedEvents(EventReader reader, int partitionId, long end)
             throws IOException {
         long position = token.next()[partitionId];
-        SequenceJump jump = reader.jumps(partitionId).divergenceAt(position, end);
+        SequenceJump jump = reader.sequenceJumps(partitionId).findDivergingJump(position, end);
         if (jump != null) {
-            throw new RefusedException(DivergenceErrors.ofToken(partitionId, jump, position));
+            throw new CommandRejectedException(
+                    DivergenceErrors.ofToken(partitionId, jump, position));
         }
     }
 
@@ -197,7 +198,8 @@ public final class FeedStartResolver {
             long position =
                     switch (from) {
                         case Start.At(long sequence) -> sequence;
-                        case Start.Latest _ -> reader.jumps(resolved).skipBackward(ends[resolved]);
+                        case Start.Latest _ ->
+                                reader.sequenceJumps(resolved).skipBackward(ends[resolved]);
                         case Start.AtTime(long millis) ->
                                 searchStep(reader, searchRange(millis), ends[resolved]);
                     };
@@ -236,13 +238,13 @@ public final class FeedStartResolver {
             return found[0];
         }
         if (next == ScanRange.NO_MORE) {
-            return reader.jumps(resolved).skipBackward(end);
+            return reader.sequenceJumps(resolved).skipBackward(end);
         }
         searchFrom = next;
         return ScanRange.NO_MORE;
     }
 
-    private static RefusedException diverged(String problem) {
-        return new RefusedException("DIVERGED " + problem + REMEDY);
+    private static CommandRejectedException diverged(String problem) {
+        return new CommandRejectedException("DIVERGED " + problem + REMEDY);
     }
 }

@@ -79,19 +79,21 @@ public record GroupAckToken(
      */
     record Pace(int window, boolean isRetryTurn) {}
 
-    /** The progress of the failed stream that has a {@linkplain FailedStream#ticketOf ticket}. */
+    /**
+     * The progress of the failed stream that has a {@linkplain FailedStream#failureHash ticket}.
+     */
     record StreamCursor(int partitionId, long ticket, long next, long version) {
         static StreamCursor of(StreamRetryProgress progress) {
             return new StreamCursor(
                     progress.partitionId(),
-                    FailedStream.ticketOf(progress.stream(), progress.epoch()),
+                    FailedStream.failureHash(progress.stream(), progress.epoch()),
                     progress.next(),
                     progress.version());
         }
     }
 
     @Override
-    public List<StreamRetryProgress> progressIn(ConsumerGroup group, long nowMillis) {
+    public List<StreamRetryProgress> retryProgress(ConsumerGroup group, long nowMillis) {
         Map<Integer, Map<Long, StreamCursor>> byPartition = new HashMap<>();
         streams.forEach(each ->
                 byPartition
@@ -100,10 +102,10 @@ public record GroupAckToken(
         byPartition.keySet().removeIf(id -> id >= group.partitions().size());
         List<StreamRetryProgress> found = new ArrayList<>();
         byPartition.forEach((id, tickets) -> {
-            FailedStreams failed = group.partitions().get(id).failed();
+            FailedStreams failed = group.partitions().get(id).failedStreams();
             // A page's streams are among the first due streams, unless the token is outdated.
             for (State state : DELIVERY_ORDER) {
-                takeMatches(failed.due(state, nowMillis), tickets, found);
+                takeMatches(failed.dueStreams(state, nowMillis), tickets, found);
             }
             takeMatches(failed.all().stream(), tickets, found);
         });
@@ -118,7 +120,8 @@ public record GroupAckToken(
         Iterator<FailedStream> rest = candidates.iterator();
         while (!tickets.isEmpty() && rest.hasNext()) {
             FailedStream stream = rest.next();
-            StreamCursor known = tickets.remove(FailedStream.ticketOf(stream.id(), stream.epoch()));
+            StreamCursor known =
+                    tickets.remove(FailedStream.failureHash(stream.id(), stream.epoch()));
             if (known != null) {
                 found.add(
                         StreamRetryProgress.of(
@@ -133,7 +136,7 @@ public record GroupAckToken(
     }
 
     @Override
-    public Map<Integer, Long> positionsIn(ConsumerGroup group) {
+    public Map<Integer, Long> validCheckpoints(ConsumerGroup group) {
         Map<Integer, Long> positions = new HashMap<>();
         for (Checkpoint checkpoint : checkpoints) {
             int id = checkpoint.partitionId();
@@ -147,7 +150,7 @@ public record GroupAckToken(
     }
 
     @Override
-    public List<PartitionAck> verifiedReceipts(Node node, Predicate<PartitionAck> isUseful) {
+    public List<PartitionAck> verifiedPartitionAcks(Node node, Predicate<PartitionAck> isUseful) {
         List<PartitionAck> receipts = new ArrayList<>();
         EventReader reader = node.reader().withoutRetries();
         for (Checkpoint each : checkpoints) {

@@ -36,24 +36,26 @@ public record MemberAssignment(
         return state.isPaused() ? Set.of() : state.reading().keySet();
     }
 
-    public boolean takesNewEvents() {
+    public boolean acceptsNewEvents() {
         return !state.isFull() && !isRetryTurn;
     }
 
     /** Returns true unless the member is paused, or is about to gain or lose partitions. */
-    public boolean isComplete() {
-        return isBalanced && takesNewEvents() && partitionIds().size() == state.positions().size();
+    public boolean isStable() {
+        return isBalanced
+                && acceptsNewEvents()
+                && partitionIds().size() == state.positions().size();
     }
 
     /** Returns the acknowledged positions; 0 for the partitions of other members. */
-    public FeedToken start(int partitionCount) {
+    public FeedToken startToken(int partitionCount) {
         FeedToken start = FeedToken.atStart(/* filterHash= */ 0, partitionCount);
         state.positions().forEach((id, next) -> start.next()[id] = next);
         return start;
     }
 
     /** Returns true if a partition's next events may be poison, and must be delivered singly. */
-    public boolean hasSuspects(int partitionId) {
+    public boolean hasPoisonSuspects(int partitionId) {
         return Objects.requireNonNull(state.positions().get(partitionId))
                 < filterOf(partitionId).suspectsEnd();
     }
@@ -78,14 +80,15 @@ public record MemberAssignment(
      * Returns the token that acknowledges a page. The token includes the revoked partitions,
      * because the next poll can reach another node before this node has stored their checkpoints.
      */
-    public GroupAckToken tokenOf(
+    public GroupAckToken ackTokenOf(
             FeedPage page, RetryReader.Batch batch, int scope, long incarnation) {
         List<GroupAckToken.StreamCursor> streams = new ArrayList<>();
         state.unstored()
                 .forEach(each ->
                         streams.add(
                                 GroupAckToken.StreamCursor.of(
-                                        each.endingAt(page.token().next()[each.partitionId()]))));
+                                        each.withFinalPosition(
+                                                page.token().next()[each.partitionId()]))));
         batch.skipped().forEach(each -> streams.add(GroupAckToken.StreamCursor.of(each)));
         for (RetriedEvent event : batch.events()) {
             GroupAckToken.StreamCursor next = GroupAckToken.StreamCursor.of(event.progress());
@@ -104,9 +107,12 @@ public record MemberAssignment(
                                         id,
                                         page.token().next()[id],
                                         (int) filter.epoch(),
-                                        filter.parking(),
+                                        filter.withheldStreamsDigest(),
                                         page.token().hashes()[id])));
-        int window = retries.partitions().isEmpty() ? 0 : RetryWindow.limitAfter(batch.probes());
+        int window =
+                retries.partitions().isEmpty()
+                        ? 0
+                        : RetryWindow.nextRetryLimit(batch.failedEventCount());
         return new GroupAckToken(
                 scope,
                 member,

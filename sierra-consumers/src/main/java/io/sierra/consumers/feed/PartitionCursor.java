@@ -183,7 +183,7 @@ final class PartitionCursor implements EventVisitor {
     }
 
     private void read(long count) throws IOException {
-        jumps = reader.jumps(partitionId);
+        jumps = reader.sequenceJumps(partitionId);
         batchBytes = 0;
         long limit =
                 reader.isPrefetched(partitionId, unread)
@@ -262,8 +262,8 @@ final class PartitionCursor implements EventVisitor {
                     && leftBytes > 0
                     && unread < end
                     && encoder.hasRoom()
-                    && reader.isNear(partitionId)) {
-                ReaderPoolGuard.call(() -> {
+                    && reader.isLocal(partitionId)) {
+                ReaderPoolGuard.callWithoutColdStorage(() -> {
                     read(wanted - buffer.size());
                     return null;
                 });
@@ -275,7 +275,7 @@ final class PartitionCursor implements EventVisitor {
         } catch (IOException | RuntimeException _) {
             // Only a page that needs these events may fail, or wait for cold storage.
             buffer.clear();
-            encoder.charge(-bufferedBytes);
+            encoder.adjustBufferedBytes(-bufferedBytes);
             bufferedBytes = 0;
             restartAfterBuffer();
         }
@@ -285,11 +285,11 @@ final class PartitionCursor implements EventVisitor {
     void continueFrom(PartitionCursor previous) {
         if (previous.position == position
                 && previous.end <= end
-                && reader.isNear(partitionId)
+                && reader.isLocal(partitionId)
                 && !mayHaveTombstonesFrom(previous.end)) {
             buffer = previous.buffer;
             bufferedBytes = previous.bufferedBytes;
-            encoder.charge(bufferedBytes);
+            encoder.adjustBufferedBytes(bufferedBytes);
             restartAfterBuffer();
             readAheadLike(previous); // if the request has overtaken the preparation
         }
@@ -304,10 +304,10 @@ final class PartitionCursor implements EventVisitor {
 
     /** Only a tombstone in the same partition changes what a read returns for a committed event. */
     private boolean mayHaveTombstonesFrom(long sequence) {
-        PartitionKey key = Tombstone.keyOf(partitionId);
+        PartitionKey key = Tombstone.partitionKeyOf(partitionId);
         try {
             return sequence < end
-                    && ReaderPoolGuard.call(() ->
+                    && ReaderPoolGuard.callWithoutColdStorage(() ->
                             reader.streamVersion(Tombstone.STREAM, key, sequence)
                                     != reader.streamVersion(Tombstone.STREAM, key, end));
         } catch (IOException _) {
@@ -324,7 +324,8 @@ final class PartitionCursor implements EventVisitor {
 
     /** A jump is no gap, because it hides no event. */
     private void addGapBefore(long sequence) {
-        if (sequence > unread && jumps.countBefore(sequence) > jumps.countBefore(unread)) {
+        if (sequence > unread
+                && jumps.countSequencesBefore(sequence) > jumps.countSequencesBefore(unread)) {
             SequenceGapTracker.Range gap =
                     new SequenceGapTracker.Range(
                             jumps.skipForward(unread), jumps.skipBackward(sequence));
@@ -338,13 +339,13 @@ final class PartitionCursor implements EventVisitor {
         byte[] encoded = isSelected ? encoder.tryEncode(event) : null;
         FeedEventHeader header =
                 isSelected
-                        ? FeedEventHeader.ofSelected(event, encoder.lastEscapeBytes())
+                        ? FeedEventHeader.ofSelected(event, encoder.lastEscapeOverheadBytes())
                         : FeedEventHeader.of(event);
         addGapBefore(header.sequence());
         Step step = new Step(header, encoded, gaps, hasSkipped);
         buffer.add(step);
         bufferedBytes += step.heapBytes();
-        encoder.charge(step.heapBytes());
+        encoder.adjustBufferedBytes(step.heapBytes());
         gaps = null;
         hasSkipped = false;
         unread = header.sequence() + 1;
@@ -357,7 +358,7 @@ final class PartitionCursor implements EventVisitor {
     void advance() {
         Step step = buffer.remove();
         bufferedBytes -= step.heapBytes();
-        encoder.charge(-STEP_BYTES); // the page keeps the encoded event
+        encoder.adjustBufferedBytes(-STEP_BYTES); // the page keeps the encoded event
         passedCount++;
         passedHeapBytes += step.heapBytes();
         passedBytes += step.header().sizeBytes();

@@ -41,7 +41,7 @@ public final class PartitionReadFailures {
     }
 
     /** Like {@link #last}, but returns null once the partition is due for another read. */
-    public @Nullable Failure recent(int partitionId) {
+    public @Nullable Failure recentFailureOf(int partitionId) {
         Problem problem = problems.get(partitionId);
         return problem == null || nanoClock.getAsLong() - problem.atNanos() >= RETRY_NANOS
                 ? null
@@ -49,7 +49,7 @@ public final class PartitionReadFailures {
     }
 
     /** Finds the partitions that made a merge fail. Rethrows {@code cause} if there are none. */
-    public void isolate(IOException cause, List<Integer> partitionIds, Probe probe)
+    public void findFailedPartitions(IOException cause, List<Integer> partitionIds, Probe probe)
             throws IOException {
         if (cause instanceof ReaderPoolGuard.InArchiveException) {
             throw cause;
@@ -61,7 +61,7 @@ public final class PartitionReadFailures {
             } catch (ReaderPoolGuard.InArchiveException e) {
                 throw e;
             } catch (IOException e) {
-                found.put(id, ReadExceptionMapper.of(e));
+                found.put(id, ReadExceptionMapper.toFailure(e));
             }
         }
         if (found.isEmpty()) {

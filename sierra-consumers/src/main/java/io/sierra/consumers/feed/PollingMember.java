@@ -29,8 +29,8 @@ import io.sierra.consumers.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.time.Duration;
@@ -158,21 +158,21 @@ public final class PollingMember extends AbstractGroupMember
         this.inherited = request.ack();
         this.rejections = request.rejections();
         this.poller = poller;
-        hold(request.holds());
+        setHolds(request.holds());
         if (inherited != null && inherited.pace().window() > 0) {
-            retryLimit = RetryWindow.limitAfter(inherited.streams().size());
+            retryLimit = RetryWindow.nextRetryLimit(inherited.streams().size());
             isRetryTurn = inherited.pace().isRetryTurn();
         }
     }
 
     // ---- Called by polls
 
-    public PartitionReadFailures readProblems() {
+    public PartitionReadFailures readFailures() {
         return readProblems;
     }
 
     /** Replaces the holds. Must precede the acknowledgement, which frees revoked partitions. */
-    public void hold(StreamHoldRequest holds) {
+    public void setHolds(StreamHoldRequest holds) {
         var _ = tracker.apply(new GroupInstruction.Hold(holds));
     }
 
@@ -186,17 +186,17 @@ public final class PollingMember extends AbstractGroupMember
         if (hasEnded || (ack != null && !ack.member().equals(id))) {
             return false;
         }
-        if (ack == null && heldSinceMillis(tracker.snapshot()) != NOT_HELD) {
+        if (ack == null && heldSinceMillis(tracker.currentState()) != NOT_HELD) {
             return false;
         }
         // The acknowledgement ends an extension. Even a poll that needs a new member therefore
         // counts as activity, or this member could time out before its successor takes the holds.
         lastPollNanos = clock.nanoTime();
-        hold(holds);
+        setHolds(holds);
         if (ack != null && ack.cursor() == cursor) {
             boolean hasPage = tracker.hasUnacknowledged();
             acknowledgeThrough(cursor - 1);
-            Map<Integer, Long> positions = tracker.snapshot().positions();
+            Map<Integer, Long> positions = tracker.currentState().positions();
             if (hasPage
                     && ack.checkpoints().stream()
                             .filter(each -> lastPagePartitions.contains(each.partitionId()))
@@ -210,15 +210,16 @@ public final class PollingMember extends AbstractGroupMember
         }
         wakePoll(); // it fails, because it has lost its claim
         poller = next;
-        retryLimit = RetryWindow.limitAfter(lastPageRetries);
+        retryLimit = RetryWindow.nextRetryLimit(lastPageRetries);
         isPolling = true;
         return true;
     }
 
     /**
-     * Returns the rejections to {@link #store}, or null unless the token is for the page in flight.
+     * Returns the rejections to {@link #storeRejections}, or null unless the token is for the page
+     * in flight.
      *
-     * @throws RefusedException if that page lacks a rejected event
+     * @throws CommandRejectedException if that page lacks a rejected event
      */
     public synchronized @Nullable RejectedPage reject(
             List<Rejection> rejected, @Nullable GroupAckToken ack) {
@@ -227,24 +228,25 @@ public final class PollingMember extends AbstractGroupMember
                     ? tracker.reject(rejected)
                     : null;
         } catch (IllegalArgumentException e) {
-            throw new RefusedException(new Failure.InvalidArgument(String.valueOf(e.getMessage())));
+            throw new CommandRejectedException(
+                    new Failure.InvalidArgument(String.valueOf(e.getMessage())));
         }
     }
 
     /**
      * Returns the partitions to read.
      *
-     * @throws RefusedException if the poll has lost its claim
+     * @throws CommandRejectedException if the poll has lost its claim
      */
     public synchronized MemberAssignment assignment(Poller caller) {
         requireAttached(caller);
         return new MemberAssignment(
                 id,
-                tracker.snapshot(),
+                tracker.currentState(),
                 cursor,
                 isBalanced,
                 startsAfterExpired,
-                tracker.retryOffer().limitedTo(retryLimit),
+                tracker.retryQuota().limitedTo(retryLimit),
                 isRetryTurn);
     }
 
@@ -253,27 +255,27 @@ public final class PollingMember extends AbstractGroupMember
      * page was read.
      *
      * @param only the page's event if it has exactly one; otherwise null
-     * @throws RefusedException if the poll has lost its claim
+     * @throws CommandRejectedException if the poll has lost its claim
      */
-    public synchronized boolean tryRecord(
+    public synchronized boolean tryRecordDelivery(
             Poller caller,
             MemberAssignment read,
             FeedPage page,
             RetryReader.Batch retries,
             UnacknowledgedEvents.@Nullable Event only) {
         requireAttached(caller);
-        if (tracker.assignment() != read.state().assignment()) {
+        if (tracker.assignmentVersion() != read.state().assignmentVersion()) {
             return false;
         }
         for (FeedPage.Entry event : page.events()) {
             tracker.onSent(cursor++, event.partitionId(), event.sequence(), only);
         }
         read.partitionIds().forEach(each -> tracker.onRead(each, page.token().next()[each]));
-        tracker.onRetried(cursor, retries.events(), retries.skipped());
+        tracker.onRetriesSent(cursor, retries.events(), retries.skipped());
         cursor += retries.events().size();
         isRetryTurn = retries.needsRoom();
         lastPageEvents = page.events().size() + retries.events().size();
-        lastPageRetries = retries.probes();
+        lastPageRetries = retries.failedEventCount();
         lastPagePartitions = read.partitionIds();
         startsAfterExpired = false;
         return true;
@@ -281,7 +283,7 @@ public final class PollingMember extends AbstractGroupMember
 
     private void requireAttached(Poller caller) {
         if (hasEnded || !poller.equals(caller)) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     ("TRYAGAIN consumer '%s' was removed from group '%s', or another poll uses its"
                                     + " name: poll again, and give each process its own name")
                             .formatted(key.consumer(), key.group()));
@@ -298,8 +300,8 @@ public final class PollingMember extends AbstractGroupMember
     }
 
     /** Ends the membership at the consumer's request. */
-    public void resign() {
-        exclude();
+    public void leaveGroup() {
+        onEvicted();
         leave();
     }
 
@@ -309,7 +311,7 @@ public final class PollingMember extends AbstractGroupMember
 
     @Override
     public synchronized FeedConsumerStatus status() {
-        Snapshot state = tracker.snapshot();
+        Snapshot state = tracker.currentState();
         long[] next = new long[node.partitioning().partitionCount()];
         Arrays.setAll(
                 next, each -> state.positions().getOrDefault(each, FeedConsumerStatus.NOT_OWNED));
@@ -349,7 +351,8 @@ public final class PollingMember extends AbstractGroupMember
     @Override
     protected long[] firstPositions() throws GroupException, IOException {
         long[] positions = super.firstPositions();
-        startsAfterExpired = ExpiredEventDetector.precede(from, positions, node.reader());
+        startsAfterExpired =
+                ExpiredEventDetector.hasExpiredEventsBeforeStart(from, positions, node.reader());
         if (startsAfterExpired && required != null) {
             CompletenessGuard.checkStart(from, positions, required, node.reader());
         }
@@ -373,8 +376,8 @@ public final class PollingMember extends AbstractGroupMember
     }
 
     @Override
-    public StreamHoldRequest holds() {
-        return tracker.holds();
+    public StreamHoldRequest holdRequest() {
+        return tracker.holdRequest();
     }
 
     @Override
@@ -383,7 +386,7 @@ public final class PollingMember extends AbstractGroupMember
     }
 
     @Override
-    public void continueRetries(List<FailedStream> failedAgain) {
+    public void inheritRetryWindow(List<FailedStream> failedAgain) {
         int window = inherited == null || !failedAgain.isEmpty() ? 1 : inherited.pace().window();
         // A token does not say whose turn it is, so a random bit of the id decides.
         boolean startsWithLongestDue =
@@ -393,8 +396,8 @@ public final class PollingMember extends AbstractGroupMember
     }
 
     @Override
-    public List<PartitionAck> receipts(long generation) {
-        Snapshot state = tracker.snapshot();
+    public List<PartitionAck> partitionAcks(long generation) {
+        Snapshot state = tracker.currentState();
         List<PartitionAck> receipts = new ArrayList<>();
         state.owned()
                 .forEach((each, filter) ->
@@ -402,12 +405,12 @@ public final class PollingMember extends AbstractGroupMember
                                 new PartitionAck(
                                         each,
                                         state.positions().getOrDefault(each, 0L),
-                                        filter.parking())));
+                                        filter.withheldStreamsDigest())));
         return state.generation() == generation ? receipts : List.of();
     }
 
     @Override
-    public void extend(long request, long millis) {
+    public void extendAckDeadline(long request, long millis) {
         if (request != lastExtension) {
             lastExtension = request;
             send(new GroupInstruction.Extend(millis));
@@ -421,18 +424,18 @@ public final class PollingMember extends AbstractGroupMember
             long generation,
             List<GroupPartitionState> states) {
         super.assign(partitions, generation, states);
-        for (int each : tracker.snapshot().reading().keySet()) {
+        for (int each : tracker.currentState().reading().keySet()) {
             tracker.onRead(each, partitions.getOrDefault(each, 0L));
         }
     }
 
     @Override
     protected synchronized void deliver(GroupInstruction instruction) {
-        if (tracker.snapshot().instructions() == 0) { // the join is stored
+        if (tracker.currentState().instructions() == 0) { // the join is stored
             inherited = null;
             rejections = List.of();
             if (registry.members().put(key, this) instanceof PollingMember predecessor) {
-                predecessor.exclude();
+                predecessor.onEvicted();
             }
         }
         if (tracker.apply(instruction) != null
@@ -455,13 +458,13 @@ public final class PollingMember extends AbstractGroupMember
 
     @Override
     public synchronized long lastPollNanos() {
-        return isPolling || tracker.isExtended() ? clock.nanoTime() : lastPollNanos;
+        return isPolling || tracker.isAckDeadlineExtended() ? clock.nanoTime() : lastPollNanos;
     }
 
     /** An extension counts as activity, which prevents a timeout but not the report of a stall. */
     @Override
-    public @Nullable Wait currentWait() {
-        Snapshot state = tracker.snapshot();
+    public @Nullable Wait currentAckWait() {
+        Snapshot state = tracker.currentState();
         InFlightTracker.AcknowledgementWait waiting = state.waiting();
         long heldSinceMillis = heldSinceMillis(state);
         if (heldSinceMillis < (waiting == null ? NOT_HELD : waiting.sinceMillis())) {
@@ -475,7 +478,7 @@ public final class PollingMember extends AbstractGroupMember
 
     private static long heldSinceMillis(Snapshot state) {
         return state.owned().values().stream()
-                .flatMap(each -> Stream.ofNullable(each.failed().longestHeld()))
+                .flatMap(each -> Stream.ofNullable(each.failed().oldestHeldStream()))
                 .mapToLong(FailedStream::dueMillis)
                 .min()
                 .orElse(NOT_HELD);
@@ -483,19 +486,19 @@ public final class PollingMember extends AbstractGroupMember
 
     /** The tracker's queue holds one long for each event, and doubles when it grows. */
     @Override
-    public long extraBytes() {
-        return 2 * Long.BYTES * maxPageEvents + HOLD_BYTES * holds().size();
+    public long extraMemoryBytes() {
+        return 2 * Long.BYTES * maxPageEvents + HOLD_BYTES * holdRequest().size();
     }
 
     @Override
-    public synchronized void exclude() {
+    public synchronized void onEvicted() {
         hasEnded = true;
         registry.members().remove(key, this);
         wakePoll();
     }
 
     @Override
-    public void timeOut(Duration timeout) {
-        exclude();
+    public void onTimedOut(Duration timeout) {
+        onEvicted();
     }
 }

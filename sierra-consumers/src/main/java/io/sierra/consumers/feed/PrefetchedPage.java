@@ -28,7 +28,7 @@ public final class PrefetchedPage {
      * Creates the page.
      *
      * @param cursorBytes the most heap that the cursors may fill
-     * @param remoteEvents see {@link NodeReader#handOverPrefetched}
+     * @param remoteEvents see {@link NodeReader#transferPrefetchedEvents}
      */
     PrefetchedPage(
             Collection<PartitionCursor> unfinished,
@@ -40,7 +40,7 @@ public final class PrefetchedPage {
     }
 
     public long heapBytes() {
-        return cursorBytes + (remoteEvents == null ? 0 : Share.PREFETCH_PER_FEED_PAGE.bytes());
+        return cursorBytes + (remoteEvents == null ? 0 : Share.PREFETCH_PER_FEED_PAGE.limitBytes());
     }
 
     /** Returns the reader with the unused events from other nodes, or null if there are none. */

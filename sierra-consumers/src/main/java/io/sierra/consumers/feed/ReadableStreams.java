@@ -5,11 +5,11 @@ import java.util.List;
 
 /** The streams that a consumer's user may read. Prefixes are in UTF-8. */
 public interface ReadableStreams {
-    boolean sees(StreamId stream);
+    boolean mayRead(StreamId stream);
 
     /** Returns true if all streams with this prefix are readable. */
-    boolean seesAllWith(byte[] prefix);
+    boolean mayReadAllWithPrefix(byte[] prefix);
 
     /** Returns prefixes that together cover all readable streams that begin with {@code prefix}. */
-    List<byte[]> prefixesWithin(byte[] prefix);
+    List<byte[]> readablePrefixesUnder(byte[] prefix);
 }

@@ -70,7 +70,7 @@ final class RequiredExpiryFinder {
 
     private void explain(Tombstone tombstone) {
         explainedEnd = Math.max(explainedEnd, tombstone.lastSequence() + 1);
-        for (Tombstone part : tombstone.byStream()) {
+        for (Tombstone part : tombstone.splitByStream()) {
             explainedEnd = Math.max(explainedEnd, part.lastSequence() + 1);
         }
     }

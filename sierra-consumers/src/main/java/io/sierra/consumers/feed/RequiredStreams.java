@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 public record RequiredStreams(StreamPrefixes prefixes, @Nullable ReadableStreams limits) {
     boolean contain(StreamId stream) {
         return prefixes.match(stream.toString())
-                && !DisposableStreams.contain(stream)
-                && (limits == null || limits.sees(stream));
+                && !DisposableStreams.isDisposable(stream)
+                && (limits == null || limits.mayRead(stream));
     }
 
     /**
@@ -57,7 +57,7 @@ public record RequiredStreams(StreamPrefixes prefixes, @Nullable ReadableStreams
                 tombstone.expiry() instanceof Expiry.Prefix
                         ? TrimTombstoneMetadata.parse(payload).eventsEnd()
                         : TrimTombstoneMetadata.UNKNOWN;
-        return end == TrimTombstoneMetadata.UNKNOWN ? tombstone : tombstone.before(end);
+        return end == TrimTombstoneMetadata.UNKNOWN ? tombstone : tombstone.withEndSequence(end);
     }
 
     static String describe(StreamId stream) {
@@ -74,12 +74,12 @@ public record RequiredStreams(StreamPrefixes prefixes, @Nullable ReadableStreams
     private Stream<String> readablePartsOf(String prefix) {
         return limits == null
                 ? Stream.of(prefix)
-                : limits.prefixesWithin(prefix.getBytes(UTF_8)).stream()
+                : limits.readablePrefixesUnder(prefix.getBytes(UTF_8)).stream()
                         .map(part -> new String(part, UTF_8));
     }
 
     private static boolean mayExpire(String prefix, List<String> exceptions) {
-        return !DisposableStreams.containAllWith(prefix)
+        return !DisposableStreams.isDisposablePrefix(prefix)
                 && exceptions.stream()
                         .filter(pattern -> pattern.endsWith("*"))
                         .noneMatch(pattern ->

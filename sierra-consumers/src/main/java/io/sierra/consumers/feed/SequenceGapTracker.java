@@ -37,8 +37,8 @@ final class SequenceGapTracker {
     SequenceGapTracker(EventReader reader, FeedReadCache session, IndexQuery selected) {
         this.reader = reader;
         this.session = session;
-        this.withoutGaps = selected.ordered();
-        this.withGaps = withoutGaps.withGaps();
+        this.withoutGaps = selected.withOrderPreserved();
+        this.withGaps = withoutGaps.withExpiryGaps();
     }
 
     void guardWith(CompletenessGuard newGuard) {
@@ -74,7 +74,7 @@ final class SequenceGapTracker {
             check(partitionId, unchecked.remove(partitionId));
             check(partitionId, gaps);
         } else if (gaps != null) {
-            if (!withGaps.isAll() && !unchecked.containsKey(partitionId)) {
+            if (!withGaps.matchesAll() && !unchecked.containsKey(partitionId)) {
                 check(partitionId, gaps); // an early result lets the index skip more
             }
             unchecked.merge(

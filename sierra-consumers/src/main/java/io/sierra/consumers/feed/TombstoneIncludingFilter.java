@@ -7,7 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.consumer.StreamPrefixes;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventView;
@@ -30,8 +30,8 @@ final class TombstoneIncludingFilter implements EventFilter {
     /** Creates the filter for a user, who needs no access to the tombstones of other streams. */
     TombstoneIncludingFilter(
             EventFilter events, List<byte[]> prefixes, @Nullable ReadableStreams limits) {
-        if (limits != null && !prefixes.stream().allMatch(limits::seesAllWith)) {
-            throw new RefusedException(
+        if (limits != null && !prefixes.stream().allMatch(limits::mayReadAllWithPrefix)) {
+            throw new CommandRejectedException(
                     "NOPERM ERASURES needs permission to read all streams that match STREAMPREFIX");
         }
         this.events = events;
@@ -54,6 +54,6 @@ final class TombstoneIncludingFilter implements EventFilter {
     private boolean isTombstone(EventView event) {
         return event.streamIdLengthBytes() == Tombstone.STREAM.lengthBytes()
                 && tombstones.matches(event)
-                && Tombstone.keyOf(event.partitionId()).equals(partitionKeyOf(event));
+                && Tombstone.partitionKeyOf(event.partitionId()).equals(partitionKeyOf(event));
     }
 }

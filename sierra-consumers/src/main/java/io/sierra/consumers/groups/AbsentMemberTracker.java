@@ -60,6 +60,6 @@ final class AbsentMemberTracker {
     }
 
     void retainMembersOf(@Nullable ConsumerGroup group) {
-        absences.keySet().removeIf(member -> group == null || !group.has(member));
+        absences.keySet().removeIf(member -> group == null || !group.hasMember(member));
     }
 }

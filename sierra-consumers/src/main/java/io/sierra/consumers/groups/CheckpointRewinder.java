@@ -139,7 +139,7 @@ final class CheckpointRewinder implements AutoCloseable {
         try {
             return finished.equals(rewind.finished())
                     ? rewind
-                    : rewind.withFinished(finished, directory);
+                    : rewind.markPartitionsFinished(finished, directory);
         } catch (IOException e) {
             LOG.debug("cannot store the progress of a recovery, will retry", e);
             return rewind;

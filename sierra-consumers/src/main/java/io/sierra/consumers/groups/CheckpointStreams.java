@@ -33,7 +33,7 @@ public final class CheckpointStreams {
      * the newest few, but no event of a client. Keeping one state is not enough, because a lagging
      * node may read at an earlier end of the stream.
      */
-    public static long outdatedEnd(Node node, StreamId streamId) throws IOException {
+    public static long trimmableEndVersion(Node node, StreamId streamId) throws IOException {
         EventReader reader = node.reader();
         PartitionKey key = streamId.defaultPartitionKey();
         long watermark = reader.watermark(node.partitioning().partitionOf(key));
@@ -54,7 +54,7 @@ public final class CheckpointStreams {
                                     && !event.isErased()
                                     && GroupLoader.isValid(
                                             event, node.partitioning().partitionCount())) {
-                                long next = CheckpointStreamNaming.baseOf(event);
+                                long next = CheckpointStreamNaming.baseVersionOf(event);
                                 if (next > base[0]) { // the previous snapshot is a spare
                                     end[0] = Math.clamp(next + 1 - KEPT_STATES, 0, base[0]);
                                     base[0] = next;
@@ -66,10 +66,10 @@ public final class CheckpointStreams {
     }
 
     /** Returns true if the event at a version of a group's stream deletes the group. */
-    public static boolean isDeletion(Node node, StreamId streamId, long version)
+    public static boolean isGroupDeletion(Node node, StreamId streamId, long version)
             throws IOException {
         PartitionKey key = streamId.defaultPartitionKey();
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                         node.reader(),
                         streamId,
                         key,
@@ -83,7 +83,7 @@ public final class CheckpointStreams {
     }
 
     /** Frees the states that a node has cached for groups whose records are all trimmed. */
-    public static void dropDeletedFromCache(Node node) throws IOException {
+    public static void evictDeletedGroups(Node node) throws IOException {
         GroupCache.of(node).dropDeleted(node);
     }
 
@@ -101,7 +101,7 @@ public final class CheckpointStreams {
                                 node.reader().watermark(node.partitioning().partitionOf(key)),
                                 event -> {
                                     isFound[0] =
-                                            CheckpointStreamNaming.baseOf(event)
+                                            CheckpointStreamNaming.baseVersionOf(event)
                                                             < event.streamVersion()
                                                     || GroupLoader.hasRejections(
                                                             event,

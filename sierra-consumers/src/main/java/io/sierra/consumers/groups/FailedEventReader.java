@@ -53,7 +53,7 @@ final class FailedEventReader {
     /** Returns true if a filter is known not to select a parked event. */
     boolean isExcluded(int partitionId, FailedStream stream, GroupFilter filter) {
         return SystemStreamKind.of(stream.id()) == null
-                && read(partitionId, stream.sequence(), event -> !filter.selects(event))
+                && read(partitionId, stream.sequence(), event -> !filter.matches(event))
                         .orElse(false);
     }
 
@@ -64,14 +64,14 @@ final class FailedEventReader {
     Failed describe(int partitionId, FailedStream stream, ConsumerGroup group) {
         FailedStream.Attempts attempts = stream.attempts();
         String reason =
-                attempts.reason() != null && attempts.endsWithRejection()
+                attempts.reason() != null && attempts.wasLastAttemptRejected()
                         ? reasonOf(partitionId, stream, attempts.reason().sequence())
                         : null;
         return new Failed(
                 partitionId,
-                attempts.endsWithRejection() ? Cause.REJECTED : Cause.UNACKNOWLEDGED,
-                attempts.deliveries() == 0 ? group.maxDeliveries() : attempts.deliveries(),
-                stream.failedMillis(),
+                attempts.wasLastAttemptRejected() ? Cause.REJECTED : Cause.UNACKNOWLEDGED,
+                attempts.deliveryCount() == 0 ? group.maxDeliveries() : attempts.deliveryCount(),
+                stream.failedAtMillis(),
                 stream.dueMillis(),
                 /* member= */ null,
                 stream.id(),
@@ -105,7 +105,7 @@ final class FailedEventReader {
         return new Failed(
                 partitionId,
                 Cause.UNACKNOWLEDGED,
-                released.attempts().deliveries(),
+                released.attempts().deliveryCount(),
                 /* parkedMillis= */ 0,
                 released.dueMillis(),
                 owner == null ? null : owner.name(),
@@ -120,10 +120,10 @@ final class FailedEventReader {
         Contents contents = contentsOf(partitionId, failures.blamed(), /* reason= */ null);
         return new Failed(
                 partitionId,
-                failures.blamesRejection() ? Cause.PARKED_LIMIT : Cause.UNACKNOWLEDGED,
+                failures.wasLastFailureRejection() ? Cause.PARKED_LIMIT : Cause.UNACKNOWLEDGED,
                 failures.deliveries(),
                 /* parkedMillis= */ 0,
-                failures.retryMillis(),
+                failures.retryAtMillis(),
                 owner == null ? null : owner.name(),
                 contents == null ? null : contents.stream(),
                 contents == null ? 0 : contents.version(),
@@ -149,7 +149,7 @@ final class FailedEventReader {
         long end = reader.watermark(partitionId);
         try {
             if (sequence < end && isReadable(partitionId)) {
-                return FirstEventReader.inPartition(
+                return FirstEventReader.readFromPartition(
                         reader, partitionId, ScanRange.ascending(sequence, sequence), end, mapper);
             }
         } catch (IOException _) {

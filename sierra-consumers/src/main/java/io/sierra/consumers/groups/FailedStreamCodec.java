@@ -101,7 +101,7 @@ final class FailedStreamCodec {
             rejections
                     .putObject(keyOf(partitionId, stream))
                     .put("sequence", stream.sequence())
-                    .put("deliveries", attempts.deliveries())
+                    .put("deliveries", attempts.deliveryCount())
                     .put(
                             "retry_at",
                             stream.state().isParked() ? 0 : Math.max(1, stream.dueMillis()))
@@ -131,10 +131,10 @@ final class FailedStreamCodec {
         long retryMillis = rejection.path("retry_at").asLong();
         State state = plain.state();
         if (rejection.path("sequence").asLong(-1) != plain.sequence()
-                || (retryMillis == 0 && !state.isWaiting())) {
+                || (retryMillis == 0 && !state.isParkedOrDelayed())) {
             return plain;
         }
-        if (state.isWaiting() && retryMillis != 0) {
+        if (state.isParkedOrDelayed() && retryMillis != 0) {
             state = State.DELAYED;
         }
         long reason = rejection.path("text_at").asLong(NO_REASON);

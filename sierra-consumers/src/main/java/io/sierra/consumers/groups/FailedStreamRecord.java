@@ -29,7 +29,7 @@ record FailedStreamRecord(String id, long version, long sequence, long atMillis,
                     case REREADING -> State.RETURNING;
                 };
         return new FailedStreamRecord(
-                stream.id(), stream.version(), stream.sequence(), stream.failedMillis(), state);
+                stream.id(), stream.version(), stream.sequence(), stream.failedAtMillis(), state);
     }
 
     FailedStream toFailedStream() {

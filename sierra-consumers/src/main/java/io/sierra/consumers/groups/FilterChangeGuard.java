@@ -38,7 +38,7 @@ record FilterChangeGuard(GroupStateStream stream, MemberLivenessChecker liveness
     boolean allowsProgress(GroupMember member, ConsumerGroup group) {
         Trial running = stream.options().trial();
         if (running != null
-                && group.has(member.id())
+                && group.hasMember(member.id())
                 && (member.hasAcknowledged(group.generation())
                         || lastActiveMillis(member) - running.startMillis() >= DURATION_MILLIS)) {
             end();

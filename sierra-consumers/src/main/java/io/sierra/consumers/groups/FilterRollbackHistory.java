@@ -54,7 +54,7 @@ record FilterRollbackHistory(
                 return false;
             }
             boolean isTombstone = streamIdOf(event).equals(Tombstone.STREAM);
-            if ((isTombstone || isOrdinary(event)) && progress.filter().selects(event)) {
+            if ((isTombstone || isOrdinary(event)) && progress.filter().matches(event)) {
                 return true;
             }
             Tombstone tombstone = hasErasures && isTombstone ? tombstoneOf(event) : null;
@@ -111,17 +111,17 @@ record FilterRollbackHistory(
         for (GroupPartitionState old : saved.partitions()) {
             PartitionFailures now = group.partitions().get(states.size()).failures();
             FailedStreams streams =
-                    old.failed()
-                            .changing(
-                                    old.failed().all(),
+                    old.failedStreams()
+                            .mapStreams(
+                                    old.failedStreams().all(),
                                     stream -> {
                                         FailedStream current = now.failed().find(stream.id());
                                         if (current != null
                                                 && current.sequence() == stream.sequence()) {
                                             return current;
                                         }
-                                        return stream.state().isWaiting()
-                                                ? stream.retried()
+                                        return stream.state().isParkedOrDelayed()
+                                                ? stream.retry()
                                                 : stream;
                                     });
             states.add(
@@ -146,7 +146,7 @@ record FilterRollbackHistory(
         return saved == null
                 ? this
                 : new FilterRollbackHistory(
-                        saved.resuming(skipped, FailedStream::skipped),
+                        saved.resumeStreams(skipped, FailedStream::skipEvent),
                         rolledBackFrom,
                         passed,
                         replay);
@@ -162,13 +162,14 @@ record FilterRollbackHistory(
         return replay != null
                 && hasPassed(replay, event)
                 && isOrdinary(event)
-                && !replay.filter().selects(event);
+                && !replay.filter().matches(event);
     }
 
     private static boolean hasPassed(ConsumerGroup earlier, EventView event) {
         GroupPartitionState partition = earlier.partitions().get(event.partitionId());
         return event.partitionSequence() < partition.next()
-                && !partition.isOpen(streamIdOf(event).toString(), event.partitionSequence());
+                && !partition.isUnacknowledged(
+                        streamIdOf(event).toString(), event.partitionSequence());
     }
 
     /**
@@ -219,7 +220,7 @@ record FilterRollbackHistory(
                     long end = earlier.partitions().get(id).next();
                     GroupPartitionState partition = group.partitions().get(id);
                     return partition.next() < end
-                            || partition.failed().all().stream()
+                            || partition.failedStreams().all().stream()
                                     .anyMatch(stream -> stream.sequence() < end);
                 });
     }

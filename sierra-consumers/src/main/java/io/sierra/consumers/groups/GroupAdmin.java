@@ -58,11 +58,12 @@ public final class GroupAdmin {
     }
 
     /** Sets the checkpoints of a group. Its members resume from the new checkpoints. */
-    public void set(String name, GroupManager.Start start) throws GroupException, IOException {
+    public void resetCheckpoints(String name, GroupManager.Start start)
+            throws GroupException, IOException {
         GroupStateStream stream = existing(name);
         long[] positions = start.positions();
         stream.change(group -> {
-            ConsumerGroup next = group.setTo(positions);
+            ConsumerGroup next = group.resetCheckpoints(positions);
             stream.setOptions(
                     stream.options()
                             .startedWith(stream.options().filter())
@@ -77,7 +78,7 @@ public final class GroupAdmin {
      * @param max the failed deliveries after which an event is parked; 0 parks no further events
      * @param backoffMillis the delay after the first failed delivery
      */
-    public void limitDeliveries(String name, int max, long backoffMillis)
+    public void setRetryPolicy(String name, int max, long backoffMillis)
             throws GroupException, IOException {
         GroupStateStream stream = groups.stateOf(GroupStateStream.idOf(name));
         stream.awaitLatest();
@@ -93,7 +94,7 @@ public final class GroupAdmin {
     }
 
     /** Lets a polling consumer on any node keep its page; returns false if it is not a member. */
-    public boolean extend(String name, String consumer, long millis)
+    public boolean extendAckDeadline(String name, String consumer, long millis)
             throws GroupException, IOException {
         GroupStateStream stream = existing(name);
         stream.change(group -> {
@@ -132,18 +133,19 @@ public final class GroupAdmin {
      * @param skips true to resume each stream after its poison event
      * @return the number of streams affected
      */
-    public int redeliver(String name, @Nullable StreamId streamId, boolean skips)
+    public int redeliverParked(String name, @Nullable StreamId streamId, boolean skips)
             throws GroupException, IOException {
-        return redeliver(name, streamId, _ -> true, skips);
+        return redeliverParked(name, streamId, _ -> true, skips);
     }
 
     /** Skips the parked event of a stream only if it has this version. Returns 0 otherwise. */
-    public int skip(String name, StreamId streamId, long version)
+    public int skipParkedEvent(String name, StreamId streamId, long version)
             throws GroupException, IOException {
-        return redeliver(name, streamId, stream -> stream.version() == version, /* skips= */ true);
+        return redeliverParked(
+                name, streamId, stream -> stream.version() == version, /* skips= */ true);
     }
 
-    private int redeliver(
+    private int redeliverParked(
             String name,
             @Nullable StreamId streamId,
             Predicate<FailedStream> isChosen,
@@ -153,17 +155,19 @@ public final class GroupAdmin {
         GroupStateStream stream = existing(name);
         stream.change(group -> {
             Map<Integer, List<FailedStream>> chosen =
-                    group.waiting(streamId == null ? null : streamId.toString(), isChosen);
+                    group.parkedOrDelayedStreams(
+                            streamId == null ? null : streamId.toString(), isChosen);
             count[0] = chosen.values().stream().mapToInt(List::size).sum();
             if (skips) {
                 GroupOptions options = stream.options();
                 stream.setOptions(options.with(options.history().skipping(chosen)));
             }
             long nowMillis = clock.millis();
-            return group.resuming(
-                    chosen, skips ? FailedStream::skipped : each -> each.retriedAt(nowMillis));
+            return group.resumeStreams(
+                    chosen,
+                    skips ? FailedStream::skipEvent : each -> each.retryOnRequest(nowMillis));
         });
-        groups.lookSoon(name);
+        groups.requestRebalance(name);
         return count[0];
     }
 
@@ -181,7 +185,7 @@ public final class GroupAdmin {
     /** Returns the group without the members on unreachable nodes, or null if it does not exist. */
     private @Nullable ConsumerGroup withLiveMembers(GroupStateStream stream) {
         ConsumerGroup group = stream.group();
-        return group == null ? null : group.without(member -> !liveness.isUp(member));
+        return group == null ? null : group.removeMembers(member -> !liveness.isUp(member));
     }
 
     private GroupStateStream existing(String name) throws GroupException, IOException {
@@ -211,7 +215,7 @@ public final class GroupAdmin {
     public void forEach(
             Predicate<String> isVisible, BiConsumer<GroupSummary, GroupProblemReport> visitor)
             throws IOException {
-        KnownPartitionEndsCheck.requireKnown(node);
+        KnownPartitionEndsCheck.requireAllEndsKnown(node);
         groups.flush();
         GroupMemoryTracker memory = new GroupMemoryTracker(budget, partitions());
         visit(
@@ -241,12 +245,12 @@ public final class GroupAdmin {
      * Like {@link #forEach}, but never waits for another node: visits only the groups stored on
      * this node, with the numbers of their parked, delayed and retried streams.
      */
-    public void forEachNearby(BiConsumer<GroupSummary, GroupProblemReport.Counts> visitor)
+    public void forEachLocal(BiConsumer<GroupSummary, GroupProblemReport.Counts> visitor)
             throws IOException {
-        NodeReader reader = node.reader().nearby();
+        NodeReader reader = node.reader().localOnly();
         visit(
                 reader,
-                reader::isNear,
+                reader::isLocal,
                 _ -> true,
                 (summary, reporter, _) -> visitor.accept(summary, reporter.counts()));
     }
@@ -281,7 +285,7 @@ public final class GroupAdmin {
                     long lag =
                             state.options().isUnstarted()
                                     ? 0
-                                    : group.lag(lags::of) + retries.of(group);
+                                    : group.lag(lags::lagOf) + retries.of(group);
                     GroupReporter reporter =
                             new GroupReporter(group, events, isVisible).withoutDeleted();
                     visitor.accept(new GroupSummary(name, reporter.group(), lag), reporter, state);
@@ -290,7 +294,7 @@ public final class GroupAdmin {
             if (!page.hasMore()) {
                 return;
             }
-            rest = rest.after(page.goesOnAfter().orElseThrow().utf8());
+            rest = rest.after(page.resumeAfter().orElseThrow().utf8());
         }
     }
 
@@ -300,7 +304,7 @@ public final class GroupAdmin {
 
     /** Returns the Java processors that a loss has moved back, by checkpoint stream. */
     public Map<StreamId, GroupProblemReport.Rewind> rewoundProcessors() throws IOException {
-        KnownPartitionEndsCheck.requireKnown(node);
+        KnownPartitionEndsCheck.requireAllEndsKnown(node);
         return rewinder.rewoundProcessors();
     }
 

@@ -36,7 +36,7 @@ record GroupJoinHandler(
                         Stream.ofNullable(
                                 group.partitions()
                                         .get(event.partitionId())
-                                        .failed()
+                                        .failedStreams()
                                         .find(event.stream())))
                 .toList();
     }
@@ -116,7 +116,7 @@ record GroupJoinHandler(
         MemberState namesake = namesakeOf(member, next);
         return namesake == null
                 ? next.with(liveness.stateOf(member), member.filter())
-                : next.replaced(namesake.id(), liveness.stateOf(member), member.filter());
+                : next.replaceMember(namesake.id(), liveness.stateOf(member), member.filter());
     }
 
     /**
@@ -132,16 +132,22 @@ record GroupJoinHandler(
         boolean isTimely = issuer != null && liveness.isUp(issuer);
         ConsumerGroup timely =
                 isTimely
-                        ? group.advanced(ack.progressIn(group, stream.clock().millis()))
-                                .moved(ack.member(), ack.positionsIn(group))
+                        ? group.applyRetryProgress(
+                                        ack.retryProgress(group, stream.clock().millis()))
+                                .advanceCheckpoints(ack.member(), ack.validCheckpoints(group))
                         : group;
         ConsumerGroup next = timely;
         if (liveness.isRunning(ack.incarnation())) {
-            next = isTimely ? next : next.advanced(ack.progressIn(next, stream.clock().millis()));
+            next =
+                    isTimely
+                            ? next
+                            : next.applyRetryProgress(
+                                    ack.retryProgress(next, stream.clock().millis()));
             for (PartitionAck receipt :
-                    ack.verifiedReceipts(
-                            stream.node(), each -> !timely.moved(each).equals(timely))) {
-                next = next.moved(receipt);
+                    ack.verifiedPartitionAcks(
+                            stream.node(),
+                            each -> !timely.advanceCheckpoints(each).equals(timely))) {
+                next = next.advanceCheckpoints(receipt);
             }
         }
         return next;

@@ -169,7 +169,7 @@ final class GroupLoader {
                             bytes,
                             replay.state());
         } catch (IllegalArgumentException | IndexOutOfBoundsException | NoSuchElementException e) {
-            logDamage(entry, e.getMessage());
+            logCorruption(entry, e.getMessage());
             return fallback;
         }
     }
@@ -191,7 +191,7 @@ final class GroupLoader {
                 JsonNode record = GroupStateCodec.parse(entry.payload);
                 if (record.path("after").asLong() != current.version()
                         || record.path("parts").asInt() > parts) {
-                    logDamage(entry, "an earlier record is missing");
+                    logCorruption(entry, "an earlier record is missing");
                     return current.afterGap(replay.state().fenced(), entry.version, entry.payload);
                 }
                 current =
@@ -227,7 +227,7 @@ final class GroupLoader {
                 entry.version, entry.payload, Form.TOO_MANY_STREAMS, /* state= */ null);
     }
 
-    private void logDamage(Entry entry, @Nullable String problem) {
+    private void logCorruption(Entry entry, @Nullable String problem) {
         LOG.warn(
                 "{}: cannot apply version {}: {}; the group continues at earlier checkpoints, and"
                         + " delivers some events again",

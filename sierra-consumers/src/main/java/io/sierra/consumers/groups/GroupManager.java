@@ -105,7 +105,7 @@ public final class GroupManager implements AutoCloseable {
     /**
      * Rewinds all consumers to the ends at which a recovery is about to continue some partitions.
      */
-    public PendingRewind onLoss(Map<Integer, Long> ends) throws IOException {
+    public PendingRewind onDataLoss(Map<Integer, Long> ends) throws IOException {
         return rewinder.onLoss(ends);
     }
 
@@ -120,7 +120,7 @@ public final class GroupManager implements AutoCloseable {
     }
 
     /** Returns a new lookup of the groups that still need events of a stream. */
-    public LaggingGroupFinder laggingGroups(StreamId streamId, PartitionKey key) {
+    public LaggingGroupFinder newLaggingGroupFinder(StreamId streamId, PartitionKey key) {
         return new LaggingGroupFinder(this, liveness, streamId, key);
     }
 
@@ -132,11 +132,12 @@ public final class GroupManager implements AutoCloseable {
      * Resolves the start sequences of a group, by partition id. The group stores them, so LATEST is
      * current even for a client that reads locally. Blocks.
      */
-    public long[] startsOf(SubscribePartitions command, SubscriptionManager subscriptions)
+    public long[] resolveStartSequences(
+            SubscribePartitions command, SubscriptionManager subscriptions)
             throws GroupException, IOException {
-        int[] latest = subscriptions.latestOf(command).toArray();
+        int[] latest = subscriptions.partitionsReadFromLatest(command).toArray();
         for (int partitionId : latest) {
-            Failure problem = subscriptions.problemOf(partitionId);
+            Failure problem = subscriptions.partitionFailure(partitionId);
             if (problem != null && !(problem instanceof Failure.NoLeader)) {
                 throw new GroupException(problem);
             }
@@ -145,7 +146,7 @@ public final class GroupManager implements AutoCloseable {
         if (failure != null) {
             throw new GroupException(failure);
         }
-        return subscriptions.startsOf(command);
+        return subscriptions.resolveStartSequences(command);
     }
 
     public Node node() {
@@ -168,7 +169,7 @@ public final class GroupManager implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the group name is invalid
      */
-    public static StreamId streamOf(String name) {
+    public static StreamId stateStreamOf(String name) {
         return GroupStateStream.idOf(name);
     }
 
@@ -183,12 +184,12 @@ public final class GroupManager implements AutoCloseable {
                                 : GroupMemoryTracker.groupBytes(partitions()));
         if (!budget.tryReserve(bytes)) {
             throw new GroupException(
-                    budget.exhausted(
+                    budget.outOfMemoryError(
                             "another member of a consumer group",
                             "end unused subscriptions, or delete unused consumer groups"));
         }
         try {
-            rewinder.beforeJoin(streamOf(name));
+            rewinder.beforeJoin(stateStreamOf(name));
             joinAndWait(name, member, start);
         } finally {
             budget.release(bytes); // the group's thread has counted the member by now
@@ -217,13 +218,13 @@ public final class GroupManager implements AutoCloseable {
      * Returns false if the assignment has changed since the delivery, so that the rejections have
      * no effect.
      */
-    public boolean reject(String name, GroupMember member, RejectedPage page)
+    public boolean storeRejections(String name, GroupMember member, RejectedPage page)
             throws GroupException, IOException {
         boolean isPolling = member instanceof PollingGroupMember;
         List<RejectedEvent> read = RejectedEvent.readAll(page, isPolling, node);
         List<RejectedEvent> events =
                 RejectionReasonWriter.store(
-                        read, node, cache.get(streamOf(name)).group(), clock.millis());
+                        read, node, cache.get(stateStreamOf(name)).group(), clock.millis());
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         LocalGroupCoordinator found =
                 joined.computeIfPresent(
@@ -263,7 +264,7 @@ public final class GroupManager implements AutoCloseable {
      * Returns a future that completes when a group has tried to store the departures so far, or
      * after a timeout. Never blocks.
      */
-    public CompletableFuture<Void> storeDepartures(String name) {
+    public CompletableFuture<Void> flushDepartures(String name) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         LocalGroupCoordinator found =
                 joined.computeIfPresent(
@@ -279,7 +280,7 @@ public final class GroupManager implements AutoCloseable {
     }
 
     /** Makes a group update its assignments now instead of at its next poll. Never blocks. */
-    public void lookSoon(String name) {
+    public void requestRebalance(String name) {
         LocalGroupCoordinator group = joined.get(name);
         if (group != null) {
             var _ = group.reconcileSoon();
@@ -317,7 +318,7 @@ public final class GroupManager implements AutoCloseable {
     private LocalGroupCoordinator begin(String name) {
         LocalGroupCoordinator group =
                 new LocalGroupCoordinator(
-                        stateOf(streamOf(name)),
+                        stateOf(stateStreamOf(name)),
                         liveness,
                         memberTimeout,
                         new GroupMemoryTracker(budget, partitions()));

@@ -65,7 +65,7 @@ final class GroupMemoryTracker {
                         + member.name().length()
                         + (long) NAME_COPIES * member.filter().streamPrefix().length();
         if (member instanceof PollingGroupMember named) {
-            bytes += named.extraBytes();
+            bytes += named.extraMemoryBytes();
         }
         for (String name : member.filter().names()) {
             bytes += NAME_BYTES + (long) NAME_COPIES * name.length();
@@ -86,7 +86,7 @@ final class GroupMemoryTracker {
      * limit falls when the budget runs low, so that memory remains for joining members.
      */
     boolean isFull(ConsumerGroup group) {
-        int failed = group.unreleasedCount();
+        int failed = group.unreleasedStreamCount();
         if (failed <= ConsumerGroup.MIN_STREAM_LIMIT) {
             return false;
         }
@@ -104,7 +104,7 @@ final class GroupMemoryTracker {
 
     private int streamLimit() {
         long fitting =
-                Math.min(HeapBudgetPlan.Share.STATE.bytes(), budget.limitBytes())
+                Math.min(HeapBudgetPlan.Share.STATE.limitBytes(), budget.limitBytes())
                         / BUDGET_BYTES_PER_STREAM;
         return Math.clamp(fitting, ConsumerGroup.MIN_STREAM_LIMIT, Integer.MAX_VALUE / 2);
     }
@@ -114,7 +114,7 @@ final class GroupMemoryTracker {
     }
 
     private void hold(long bytes) {
-        budget.add(bytes - heldBytes);
+        budget.forceReserve(bytes - heldBytes);
         heldBytes = bytes;
     }
 }

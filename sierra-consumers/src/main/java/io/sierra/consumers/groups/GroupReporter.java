@@ -40,7 +40,8 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
     GroupReporter withoutDeleted() {
         Map<Integer, List<FailedStream>> deleted = listed();
         deleted.forEach((id, streams) -> streams.removeIf(stream -> !events.isDeleted(id, stream)));
-        return new GroupReporter(group.resuming(deleted, FailedStream::retried), events, isVisible);
+        return new GroupReporter(
+                group.resumeStreams(deleted, FailedStream::retry), events, isVisible);
     }
 
     Counts counts() {
@@ -60,10 +61,11 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
             MemberState owner =
                     partition.owner() == null ? null : group.memberOf(partition.owner());
             FailedStream released =
-                    RedeliveryBackoff.pausingStream(partition, options.backoffMillis(), nowMillis);
+                    RedeliveryBackoff.streamCausingBackoff(
+                            partition, options.backoffMillis(), nowMillis);
             if (released != null) {
                 pauses.add(events.describePause(id, released, owner));
-            } else if (RedeliveryBackoff.pauses(
+            } else if (RedeliveryBackoff.isBackingOff(
                     partition.failures(), group, options.backoffMillis(), nowMillis)) {
                 pauses.add(events.describePause(id, partition, group));
             } else if (isFull && owner != null && limited.add(owner)) {
@@ -91,9 +93,9 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
             for (FailedStream stream :
                     group.partitions()
                             .get(id)
-                            .failed()
-                            .after(id == after.partitionId() ? after.stream() : "")) {
-                if (stream.state().isWaiting() && isVisible.test(stream.id())) {
+                            .failedStreams()
+                            .streamsAfter(id == after.partitionId() ? after.stream() : "")) {
+                if (stream.state().isParkedOrDelayed() && isVisible.test(stream.id())) {
                     if (examined++ == count) {
                         return new Page(found, last);
                     }
@@ -145,6 +147,7 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
     }
 
     private Stream<FailedStream> visible(GroupPartitionState partition, State state) {
-        return partition.failed().in(state).stream().filter(stream -> isVisible.test(stream.id()));
+        return partition.failedStreams().inState(state).stream()
+                .filter(stream -> isVisible.test(stream.id()));
     }
 }

@@ -30,12 +30,13 @@ record GroupState(ConsumerGroup group, GroupOptions options) {
     }
 
     GroupState withEachPartition(UnaryOperator<GroupPartitionState> change) {
-        return withEach(each -> each.withEach(change));
+        return withEach(each -> each.mapPartitions(change));
     }
 
-    /** See {@link FailedStreams#settled}. */
+    /** See {@link FailedStreams#resetChangeTracking}. */
     GroupState settled() {
-        return withEachPartition(partition -> partition.with(partition.failed().settled()));
+        return withEachPartition(partition ->
+                partition.withFailures(partition.failedStreams().resetChangeTracking()));
     }
 
     GroupState withGeneration(long generation) {
@@ -56,7 +57,7 @@ record GroupState(ConsumerGroup group, GroupOptions options) {
     }
 
     int failedCount() {
-        return filters().stream().mapToInt(ConsumerGroup::failedCount).sum();
+        return filters().stream().mapToInt(ConsumerGroup::failedStreamCount).sum();
     }
 
     /** Returns true if only the members and the current filter's progress can differ. */

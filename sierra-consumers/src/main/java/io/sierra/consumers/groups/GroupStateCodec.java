@@ -93,7 +93,7 @@ public final class GroupStateCodec {
     /**
      * Decodes a state, followed by the progress of the newer filter if the group is rolled back.
      */
-    public static List<ConsumerGroup> readAllFilters(byte[] payload) throws IOException {
+    public static List<ConsumerGroup> readWithFilterHistory(byte[] payload) throws IOException {
         ConsumerGroup saved = readOptions(payload).history().saved();
         return saved == null ? List.of(read(payload)) : List.of(read(payload), saved);
     }
@@ -166,7 +166,7 @@ public final class GroupStateCodec {
         ArrayNode next = root.putArray("next");
         ArrayNode owners = root.putArray("owners");
         for (GroupPartitionState partition : group.partitions()) {
-            next.add(partition.firstOpen());
+            next.add(partition.firstUnacknowledgedSequence());
             owners.add(partition.owner() == null ? -1 : ids.indexOf(partition.owner()));
         }
         if (group.maxDeliveries() > 0) {
@@ -244,14 +244,14 @@ public final class GroupStateCodec {
                 out.put("next", partition.next())
                         .put(
                                 "round",
-                                failures.epoch() == 0 && !partition.failed().isEmpty()
+                                failures.epoch() == 0 && !partition.failedStreams().isEmpty()
                                         ? FIRST_EPOCH
                                         : failures.epoch())
                         .put("suspects_end", failures.suspectsEnd())
                         .put("blamed", failures.blamed())
                         .put("deliveries", failures.deliveries())
                         .putArray("streams");
-        partition.failed().all().stream()
+        partition.failedStreams().all().stream()
                 .sorted(FailedStream.OLDEST_FIRST)
                 .forEach(stream ->
                         FailedStreamCodec.write(id, stream, streams.addObject(), rejections));
@@ -389,7 +389,7 @@ public final class GroupStateCodec {
     private static PartitionFailures failuresOf(int id, JsonNode failures, JsonNode rejections) {
         FailedStreams streams = FailedStreams.NONE;
         for (JsonNode stream : failures.path("streams")) {
-            streams = streams.with(FailedStreamCodec.read(id, stream, rejections));
+            streams = streams.withStream(FailedStreamCodec.read(id, stream, rejections));
         }
         long epoch = failures.path("round").asLong();
         return new PartitionFailures(

@@ -76,7 +76,7 @@ final class GroupStateStream {
                         streamId,
                         streamId.defaultPartitionKey(),
                         RETRY_BACKOFF,
-                        this::onRefused);
+                        this::onRejected);
     }
 
     /** Passes the states before and after each change that this object stores to a listener. */
@@ -292,7 +292,7 @@ final class GroupStateStream {
     private boolean tryClaim() throws GroupException {
         return tryAppend(
                 IncrementalStateCodec.emptyPart(),
-                CheckpointStreamNaming.dependingOn(stored.base()));
+                CheckpointStreamNaming.encodeBaseVersion(stored.base()));
     }
 
     private boolean tryStore(ConsumerGroup group, int limitBytes) throws GroupException {
@@ -348,7 +348,8 @@ final class GroupStateStream {
             requireWithin(maxStateBytes(), payload);
             if (!tryAppend(
                     payload,
-                    CheckpointStreamNaming.dependingOn(records.hasNext() ? stored.base() : base))) {
+                    CheckpointStreamNaming.encodeBaseVersion(
+                            records.hasNext() ? stored.base() : base))) {
                 return false;
             }
         } while (records.hasNext());
@@ -380,7 +381,7 @@ final class GroupStateStream {
                         name, payload, metadata, version, appended -> version = appended));
     }
 
-    private GroupException onRefused(Failure failure) {
+    private GroupException onRejected(Failure failure) {
         if (failure.isOutcomeUnknown()) {
             uncertainVersion = nextVersion();
         }

@@ -27,15 +27,15 @@ final class IdleCheckpointDetector {
         Map<UUID, Map<Integer, Long>> current = new HashMap<>();
         List<GroupMember> found = new ArrayList<>();
         for (GroupMember member : members) {
-            Map<Integer, Long> positions = member.positions(group.generation());
+            Map<Integer, Long> positions = member.checkpoints(group.generation());
             current.put(member.id(), positions);
             if (!positions.equals(examined.get(member.id()))
                     && positions.entrySet().stream()
                             .anyMatch(at -> {
                                 long stored = group.partitions().get(at.getKey()).next();
                                 return at.getValue() > stored
-                                        && lags.of(at.getKey(), stored)
-                                                > lags.of(at.getKey(), at.getValue());
+                                        && lags.lagOf(at.getKey(), stored)
+                                                > lags.lagOf(at.getKey(), at.getValue());
                             })) {
                 found.add(member);
             }

@@ -68,7 +68,8 @@ final class IncrementalStateCodec {
                         state.fenced()
                                 .withEachPartition(partition ->
                                         new GroupPartitionState(
-                                                partition.firstOpen(), partition.owner())));
+                                                partition.firstUnacknowledgedSequence(),
+                                                partition.owner())));
         JsonNode patch = difference(text, headOf(state.fenced()));
         text.put("snapshot", true).set("patch", patch);
         return new IncrementalStateCodec(text, rowsOf(withoutStreams(state), state));
@@ -116,7 +117,7 @@ final class IncrementalStateCodec {
     }
 
     private static GroupState withoutStreams(GroupState state) {
-        return state.withEachPartition(partition -> partition.with(FailedStreams.NONE));
+        return state.withEachPartition(partition -> partition.withFailures(FailedStreams.NONE));
     }
 
     /** Returns the failed streams by filter and partition. */
@@ -124,7 +125,8 @@ final class IncrementalStateCodec {
         List<FailedStreams> tables = new ArrayList<>();
         state.filters()
                 .forEach(each ->
-                        each.partitions().forEach(partition -> tables.add(partition.failed())));
+                        each.partitions()
+                                .forEach(partition -> tables.add(partition.failedStreams())));
         return tables;
     }
 
@@ -137,7 +139,7 @@ final class IncrementalStateCodec {
                 .boxed()
                 .forEach(table ->
                         after.get(table)
-                                .changedSince(before.get(table))
+                                .idsChangedSince(before.get(table))
                                 .forEach(id -> changed.add(Map.entry(table, id))));
         return changed.stream()
                 .map(each -> {
@@ -209,9 +211,9 @@ final class IncrementalStateCodec {
                 tables.set(
                         table,
                         (values.hasNext()
-                                        ? known.with(FailedStreamCodec.readRow(id, values))
-                                        : known.without(id))
-                                .settled());
+                                        ? known.withStream(FailedStreamCodec.readRow(id, values))
+                                        : known.withoutStream(id))
+                                .resetChangeTracking());
             }
         }
 
@@ -222,7 +224,8 @@ final class IncrementalStateCodec {
         GroupState state() throws IOException {
             Iterator<FailedStreams> each = tables.iterator();
             return GroupStateCodec.stateOf(head)
-                    .withEachPartition(partition -> partition.with(each.next().settled()));
+                    .withEachPartition(
+                            partition -> partition.withFailures(each.next().resetChangeTracking()));
         }
 
         private static JsonNode patched(JsonNode old, JsonNode patch) {

@@ -272,7 +272,7 @@ final class LocalGroupCoordinator {
         stream.awaitLatest();
         stream.refresh();
         if (member instanceof PollingGroupMember named) {
-            named.continueRetries(admission.failedAgain(read));
+            named.inheritRetryWindow(admission.failedAgain(read));
         }
         List<RejectedEvent> rejected =
                 RejectionReasonWriter.store(read, stream.node(), stream.group(), clock.millis());
@@ -288,7 +288,9 @@ final class LocalGroupCoordinator {
                             : withoutDeparted(known);
             return withJoinOf(
                     member,
-                    stream.options().isUnstarted() ? group.setTo(start.positions()) : group,
+                    stream.options().isUnstarted()
+                            ? group.resetCheckpoints(start.positions())
+                            : group,
                     rejected);
         });
 
@@ -313,7 +315,7 @@ final class LocalGroupCoordinator {
         GroupMember replaced = predecessor == null ? null : members.remove(predecessor.id());
         if (replaced != null) {
             leaving.remove(replaced.id());
-            replaced.exclude();
+            replaced.onEvicted();
         }
         members.put(member.id(), member);
         leaving.remove(member.id());
@@ -339,18 +341,19 @@ final class LocalGroupCoordinator {
                                     .keySet()
                                     .containsAll(page.positions().keySet());
             if (!isCurrent[0]) {
-                return group.adoptedBy(member.id());
+                return group.adoptLegacyRetries(member.id());
             }
             trial.end();
             ConsumerGroup before = withPositionsOf(member, group, page.positions()::containsKey);
             ConsumerGroup acknowledged =
-                    before.advanced(page.retries().stream().map(RetriedEvent::progress).toList())
-                            .moved(member.id(), page.positions());
+                    before.applyRetryProgress(
+                                    page.retries().stream().map(RetriedEvent::progress).toList())
+                            .advanceCheckpoints(member.id(), page.positions());
             return adoptedBy(
                     member, withRejections(request.events(), before, acknowledged, Sender.OWNER));
         });
         ConsumerGroup group = stream.group();
-        if (group == null || !group.has(member.id()) || !members.containsKey(member.id())) {
+        if (group == null || !group.hasMember(member.id()) || !members.containsKey(member.id())) {
             if (member instanceof PollingGroupMember) {
                 return false;
             }
@@ -387,7 +390,8 @@ final class LocalGroupCoordinator {
             if (event != null
                     && !group.filter().prefixes().match(event.stream())
                     && SystemStreamKind.of(event.stream()) != SystemStreamKind.ERASED) {
-                throw new GroupException(new Failure.InvalidArgument(each.request().notInPage()));
+                throw new GroupException(
+                        new Failure.InvalidArgument(each.request().notInPageError()));
             }
         }
     }
@@ -415,7 +419,7 @@ final class LocalGroupCoordinator {
                     members.values()) { // a rejection restarts its partition's owner
                 next = rejected.isEmpty() ? next : withPositionsOf(local, next);
             }
-            Sender sender = group.has(ack.member()) ? Sender.REJOINING : Sender.DEPARTED;
+            Sender sender = group.hasMember(ack.member()) ? Sender.REJOINING : Sender.DEPARTED;
             next =
                     withRejections(
                             admission.voidingLateReleases(rejected, member, group),
@@ -425,14 +429,14 @@ final class LocalGroupCoordinator {
         }
         MemberState previous = GroupJoinHandler.namesakeOf(member, group);
         if (previous != null && ack == null) { // the consumer has restarted
-            next = withFailedHoldsOf(previous.id(), member.holds(), next);
+            next = withFailedHoldsOf(previous.id(), member.holdRequest(), next);
         }
         // A poll with rejections reports on the last page that its consumer has seen. Any later
         // page was lost with its reply, and has not failed.
         boolean hasReported = ack != null && !rejected.isEmpty();
         if (hasReported && previous != null && !liveness.isHere(previous)) {
             next =
-                    next.fencing(
+                    next.fenceRedeliveries(
                             previous.id(),
                             rejected.stream()
                                     .flatMap(each -> Stream.ofNullable(each.event()))
@@ -452,14 +456,14 @@ final class LocalGroupCoordinator {
                         && next.maxDeliveries() > 0
                         && (ack == null
                                 || !ack.member().equals(previous.id())
-                                || next.blamedOf(previous.id()).findAny().isPresent());
+                                || next.partitionFailuresOf(previous.id()).findAny().isPresent());
         return adoptedBy(member, admission.with(member, next));
     }
 
     /** Lets a member take over the retries of its partitions, and records the member's holds. */
     private ConsumerGroup adoptedBy(GroupMember member, ConsumerGroup group) {
-        return new StreamHoldUpdater(group.adoptedBy(member.id()), member.id())
-                .begin(member.holds(), clock.millis());
+        return new StreamHoldUpdater(group.adoptLegacyRetries(member.id()), member.id())
+                .begin(member.holdRequest(), clock.millis());
     }
 
     /** Records a crash for the events that a member of any node has held, and not acknowledged. */
@@ -516,7 +520,8 @@ final class LocalGroupCoordinator {
                 known == null
                         ? Map.of()
                         : obsoleteFailures.find(known, stream.options(), members.keySet());
-        if (tryChange(group -> changed(group, ended).resuming(obsolete, FailedStream::retried))) {
+        if (tryChange(
+                group -> changed(group, ended).resumeStreams(obsolete, FailedStream::retry))) {
             ended.forEach(member -> leaving.remove(member.id()));
             resigned.clear();
             moved.clear();
@@ -532,32 +537,34 @@ final class LocalGroupCoordinator {
         if (group == null) {
             return false;
         }
-        return RedeliveryBackoff.pauses(
+        return RedeliveryBackoff.isBackingOff(
                         member.id(), group, stream.options().backoffMillis(), clock.millis())
                 || new StreamHoldUpdater(group, member.id())
                         .needIsolation(
-                                member.holds(),
+                                member.holdRequest(),
                                 clock.millis() - timeout.enabledTimeout().toMillis());
     }
 
     private void dismissAbandoned() {
         for (GroupMember member : members.values()) {
             if (member instanceof PollingGroupMember named && (isClosing || isAbandoned(named))) {
-                member.exclude();
+                member.onEvicted();
                 leaving.put(member.id(), member);
             }
         }
     }
 
     private boolean isAbandoned(PollingGroupMember member) {
-        return timeout.isAbandoned(member.lastPollNanos(), member.currentWait() != null);
+        return timeout.isAbandoned(member.lastPollNanos(), member.currentAckWait() != null);
     }
 
     private void collectCheckpoints() {
         long now = clock.nanoTime();
         if (now - savedAt >= CHECKPOINT_INTERVAL.toNanos() && !stream.options().isOnTrial()) {
             savedAt = now;
-            members.values().stream().filter(GroupMember::takeMoved).forEach(moved::add);
+            members.values().stream()
+                    .filter(GroupMember::getAndClearCheckpointsAdvanced)
+                    .forEach(moved::add);
             ConsumerGroup group = stream.group();
             if (group != null) {
                 List<GroupMember> idle =
@@ -573,7 +580,7 @@ final class LocalGroupCoordinator {
             return;
         }
         for (GroupMember member : members.values()) {
-            if (member.positions(group.generation()).getOrDefault(partitionId, 0L) > sequence) {
+            if (member.checkpoints(group.generation()).getOrDefault(partitionId, 0L) > sequence) {
                 moved.add(member);
             }
         }
@@ -594,23 +601,22 @@ final class LocalGroupCoordinator {
         next = withoutDeparted(next);
         for (GroupMember member : members.values()) {
             if (member instanceof PollingGroupMember named) {
-                next = next.has(member.id()) ? next : withMoveOf(named, next);
+                next = next.hasMember(member.id()) ? next : withMoveOf(named, next);
                 GroupOptions.Extension extension =
                         stream.options().extensions().get(member.id().toString());
                 if (extension != null) {
-                    named.extend(extension.version(), extension.millis());
+                    named.extendAckDeadline(extension.version(), extension.millis());
                 }
-            } else if (!next.has(member.id())
+            } else if (!next.hasMember(member.id())
                     && (next.members().isEmpty() || admission.hasFilterOf(member, next))) {
                 // Other nodes removed the member while this node was unreachable.
                 next = admission.with(member, next);
             }
             long generation = next.generation();
             Map<Integer, Long> givenUp =
-                    ofThisRound(member, next, () -> member.givenUp(generation));
+                    ofThisRound(member, next, () -> member.revokedCheckpoints(generation));
             Set<Integer> urgent = new HashSet<>(givenUp.keySet());
-            member.streamProgress(next.generation())
-                    .forEach(each -> urgent.add(each.partitionId()));
+            member.retryProgress(next.generation()).forEach(each -> urgent.add(each.partitionId()));
             if (moved.contains(member) || !urgent.isEmpty()) {
                 next =
                         withPositionsOf(
@@ -619,7 +625,7 @@ final class LocalGroupCoordinator {
             if (!trial.allowsProgress(member, next)) {
                 givenUp.replaceAll((_, _) -> 0L); // hands the partitions over at their checkpoints
             }
-            next = givenUp.isEmpty() ? next : next.handedOver(member.id(), givenUp);
+            next = givenUp.isEmpty() ? next : next.reassignPartitions(member.id(), givenUp);
             next = withHealthOf(member, next);
         }
         for (GroupMember member : members.values()) {
@@ -644,29 +650,29 @@ final class LocalGroupCoordinator {
             return group;
         }
         Map<Integer, Long> positions =
-                ofThisRound(member, group, () -> member.positions(group.generation()));
+                ofThisRound(member, group, () -> member.checkpoints(group.generation()));
         positions
                 .keySet()
                 .removeIf(id ->
                         !isChosen.test(id)
                                 || !member.id().equals(group.partitions().get(id).owner()));
         List<StreamRetryProgress> streams =
-                member.streamProgress(group.generation()).stream()
+                member.retryProgress(group.generation()).stream()
                         .filter(each -> positions.containsKey(each.partitionId()))
                         .toList();
-        return group.advanced(streams).moved(member.id(), positions);
+        return group.applyRetryProgress(streams).advanceCheckpoints(member.id(), positions);
     }
 
     /** Records a departing member's checkpoints and unacknowledged events. */
     private ConsumerGroup withDepartureOf(GroupMember member, ConsumerGroup group) {
-        Map<Integer, Long> epochs = member.epochs();
+        Map<Integer, Long> epochs = member.parkingEpochs();
         ConsumerGroup next = withPositionsOf(member, group);
-        UnacknowledgedEvents events = member.unacknowledged(group.generation());
+        UnacknowledgedEvents events = member.unacknowledgedEvents(group.generation());
         UnacknowledgedEvents current =
                 new UnacknowledgedEvents(
                         inCurrentEpochs(epochs, group, events.ends()), events.only());
         next = withFailureOf(member.id(), current, next);
-        return group.has(member.id()) ? withFailedRetriesOf(member, events, next) : next;
+        return group.hasMember(member.id()) ? withFailedRetriesOf(member, events, next) : next;
     }
 
     /**
@@ -675,29 +681,29 @@ final class LocalGroupCoordinator {
      */
     private ConsumerGroup withMoveOf(PollingGroupMember member, ConsumerGroup group) {
         boolean hasSuccessor = PollingGroupMember.find(member.name(), group) != null;
-        UnacknowledgedEvents events = member.unacknowledged(group.generation());
+        UnacknowledgedEvents events = member.unacknowledgedEvents(group.generation());
         ConsumerGroup next = group;
-        List<StreamRetryProgress> streams = member.streamProgress(group.generation());
+        List<StreamRetryProgress> streams = member.retryProgress(group.generation());
         // Omits the partitions that a rejection or a release has restarted. There, the consumer has
         // reported the page's outcome, so the page does not count as failed.
-        Map<Integer, Long> ends = inCurrentEpochs(member.epochs(), group, events.ends());
-        for (PartitionAck receipt : member.receipts(group.generation())) {
+        Map<Integer, Long> ends = inCurrentEpochs(member.parkingEpochs(), group, events.ends());
+        for (PartitionAck receipt : member.partitionAcks(group.generation())) {
             int id = receipt.partitionId();
             GroupPartitionState partition = next.partitions().get(id);
             Long end = ends.get(id);
             if (!stream.options().isOnTrial()) {
                 next =
-                        next.advanced(
+                        next.applyRetryProgress(
                                         streams.stream()
                                                 .filter(each -> each.partitionId() == id)
-                                                .map(each -> each.endingAt(receipt.next()))
+                                                .map(each -> each.withFinalPosition(receipt.next()))
                                                 .toList())
-                                .moved(receipt);
+                                .advanceCheckpoints(receipt);
             }
             if (hasSuccessor
                     && end != null
                     && partition.owner() != null
-                    && receipt.skipsOnly(partition.failed())) {
+                    && receipt.areSkippedStreamsTrackedIn(partition.failedStreams())) {
                 next =
                         withFailureOf(
                                 partition.owner(),
@@ -710,7 +716,8 @@ final class LocalGroupCoordinator {
 
     private ConsumerGroup withFailureOf(
             UUID owner, UnacknowledgedEvents events, ConsumerGroup group) {
-        return group.suspecting(owner, events, clock.millis(), stream.options().backoffMillis());
+        return group.markPoisonSuspects(
+                owner, events, clock.millis(), stream.options().backoffMillis());
     }
 
     private ConsumerGroup withFailedRetriesOf(
@@ -719,7 +726,9 @@ final class LocalGroupCoordinator {
         boolean isSole = retries.size() == 1 && others.ends().isEmpty();
         ConsumerGroup next = group;
         for (RetriedEvent event : retries) {
-            next = next.suspecting(event, isSole, clock.millis(), stream.options().backoffMillis());
+            next =
+                    next.markPoisonSuspects(
+                            event, isSole, clock.millis(), stream.options().backoffMillis());
         }
         return next;
     }
@@ -731,7 +740,7 @@ final class LocalGroupCoordinator {
      */
     private static Map<Integer, Long> ofThisRound(
             GroupMember member, ConsumerGroup group, Supplier<Map<Integer, Long>> positions) {
-        Map<Integer, Long> epochs = member.epochs();
+        Map<Integer, Long> epochs = member.parkingEpochs();
         return inCurrentEpochs(epochs, group, positions.get());
     }
 
@@ -756,21 +765,23 @@ final class LocalGroupCoordinator {
         if (known == null) {
             return group;
         }
-        Wait wait = member.currentWait();
+        Wait wait = member.currentAckWait();
         if (wait != null
                 && timeout.hasExpired(wait)
                 && (member instanceof PollingGroupMember || group.members().size() > 1)) {
             timedOut.put(member, wait.client());
             return withDepartureOf(
                             member, withFailedHoldsOf(member.id(), StreamHoldRequest.NONE, group))
-                    .timedOut(member.id(), new MemberTimeout(wait.client(), clock.millis()));
+                    .removeTimedOutMember(
+                            member.id(), new MemberTimeout(wait.client(), clock.millis()));
         }
-        return group.updated(known.with(timeout.stallOf(wait), member.unreadable()));
+        return group.updateMember(
+                known.withHealth(timeout.stallOf(wait), member.unreadablePartitions()));
     }
 
     private void notifyMembers(@Nullable ConsumerGroup group) {
         for (GroupMember member : List.copyOf(members.values())) {
-            if (group != null && group.has(member.id())) {
+            if (group != null && group.hasMember(member.id())) {
                 sendAssignment(member, group);
             } else if (group != null && timedOut.containsKey(member)) {
                 LOG.warn(
@@ -780,10 +791,10 @@ final class LocalGroupCoordinator {
                         timedOut.get(member),
                         timeout.length().toMillis());
                 members.remove(member.id());
-                member.timeOut(timeout.length());
+                member.onTimedOut(timeout.length());
             } else {
                 members.remove(member.id());
-                member.exclude();
+                member.onEvicted();
             }
         }
         absent.retainMembersOf(group);
@@ -793,12 +804,12 @@ final class LocalGroupCoordinator {
         if (isPaused(member, group)) {
             member.setPaused(true); // resuming must wait until the member has the assignment
         }
-        member.setHandled(stream.options().history()::hasHandled);
+        member.setAlreadyHandledFilter(stream.options().history()::hasHandled);
         member.assign(group.partitionsOf(member.id()), group.generation(), group.partitions());
-        member.giveUp(group.partitionsToMove(member.id(), member.holds()));
+        member.revokePartitions(group.partitionsToMove(member.id(), member.holdRequest()));
         boolean isFull = memory.isFull(group);
         failures.setFull(isFull, group);
-        member.offerRetries(isFull);
+        member.deliverDueRetries(isFull);
         if (member instanceof PollingGroupMember named) {
             named.setBalanced(group.isBalanced());
         }
@@ -823,7 +834,7 @@ final class LocalGroupCoordinator {
     }
 
     private ConsumerGroup withoutDeparted(ConsumerGroup group) {
-        return group.without(member -> isDeparted(member, group));
+        return group.removeMembers(member -> isDeparted(member, group));
     }
 
     private boolean isDeparted(MemberState member, ConsumerGroup group) {

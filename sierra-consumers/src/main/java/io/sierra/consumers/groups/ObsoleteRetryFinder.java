@@ -73,7 +73,7 @@ final class ObsoleteRetryFinder {
         }
         Set<Integer> ids = new HashSet<>();
         members.forEach(member -> ids.addAll(group.partitionsOf(member).keySet()));
-        ids.removeIf(id -> group.partitions().get(id).failed().isEmpty());
+        ids.removeIf(id -> group.partitions().get(id).failedStreams().isEmpty());
         passes.keySet().retainAll(ids);
         Map<Integer, List<FailedStream>> found = new HashMap<>();
         for (int id : ids) {
@@ -81,7 +81,7 @@ final class ObsoleteRetryFinder {
                 List<FailedStream> obsolete =
                         check(
                                 id,
-                                group.partitions().get(id).failed(),
+                                group.partitions().get(id).failedStreams(),
                                 1 + READS_PER_CHECK / ids.size());
                 if (!obsolete.isEmpty()) {
                     found.put(id, obsolete);
@@ -128,12 +128,13 @@ final class ObsoleteRetryFinder {
         }
         EventReader reader = node.reader().withoutRetries();
         long tombstone =
-                reader.streamVersion(Tombstone.STREAM, Tombstone.keyOf(id), reader.watermark(id));
+                reader.streamVersion(
+                        Tombstone.STREAM, Tombstone.partitionKeyOf(id), reader.watermark(id));
         FailedStreams checked =
                 last != null && last.tombstone == tombstone ? last.streams : FailedStreams.NONE;
         Pass pass = new Pass(tombstone, streams, new ArrayDeque<>());
         long soon = clock.millis() + SOON_MILLIS;
-        if (!streams.isSameAs(checked)) {
+        if (!streams.isUnchangedFrom(checked)) {
             for (FailedStream stream : streams.all()) {
                 if ((stream.state().isParked() || stream.dueMillis() > soon)
                         && !stream.equals(checked.find(stream.id()))) {

@@ -94,7 +94,7 @@ public final class ParkedStreamFinder {
     }
 
     public ParkedStreamFinder(Node node) {
-        this(node, Share.PARKED_STREAMS.bytes());
+        this(node, Share.PARKED_STREAMS.limitBytes());
     }
 
     ParkedStreamFinder(Node node, long limitBytes) {
@@ -107,8 +107,8 @@ public final class ParkedStreamFinder {
      * Returns the first sequence that a group still needs from each parked stream, including
      * streams being redelivered. For a group in an offline partition, uses the last state read.
      */
-    public Map<Place, Long> firstSequences() throws GroupException, IOException {
-        Needed needed = needed();
+    public Map<Place, Long> firstNeededSequences() throws GroupException, IOException {
+        Needed needed = neededStreams();
         Map<Place, Long> firsts = new HashMap<>();
         for (int id : needed.partitions.keySet()) {
             needed.streams(id)
@@ -118,8 +118,8 @@ public final class ParkedStreamFinder {
         return firsts;
     }
 
-    /** Like {@link #firstSequences}, without copying the streams. */
-    public Needed needed() throws GroupException, IOException {
+    /** Like {@link #firstNeededSequences}, without copying the streams. */
+    public Needed neededStreams() throws GroupException, IOException {
         if (hasReadAll) {
             tryToReadChanged();
         } else {
@@ -213,7 +213,7 @@ public final class ParkedStreamFinder {
         for (ConsumerGroup group :
                 Arrays.asList(stream.group(), stream.options().history().saved())) {
             for (int id = 0; group != null && id < group.partitions().size(); id++) {
-                needed.add(id, group.partitions().get(id).failed());
+                needed.add(id, group.partitions().get(id).failedStreams());
             }
         }
         return needed;
@@ -251,7 +251,7 @@ public final class ParkedStreamFinder {
                     read(listed.streamId(), listed.lastVersion());
                 }
             }
-            rest = page.goesOnAfter().map(name -> all.after(name.utf8())).orElse(null);
+            rest = page.resumeAfter().map(name -> all.after(name.utf8())).orElse(null);
         }
         unlisted.forEach(this::forgetUnlessParking);
     }

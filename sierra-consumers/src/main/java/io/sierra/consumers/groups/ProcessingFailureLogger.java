@@ -36,8 +36,8 @@ final class ProcessingFailureLogger {
 
     void onStored(ConsumerGroup before, ConsumerGroup after) {
         for (int id = 0; id < after.partitions().size(); id++) {
-            FailedStreams streams = after.partitions().get(id).failed();
-            streams.changedSince(before.partitions().get(id).failed())
+            FailedStreams streams = after.partitions().get(id).failedStreams();
+            streams.idsChangedSince(before.partitions().get(id).failedStreams())
                     .map(streams::find)
                     .filter(Objects::nonNull)
                     .forEach(this::onChanged);
@@ -50,13 +50,14 @@ final class ProcessingFailureLogger {
             warn(
                     "%s version %d of stream %s; this event and the later events of the stream are parked until EGROUP RETRY or SKIP"
                             .formatted(
-                                    attempts.endsWithRejection()
+                                    attempts.wasLastAttemptRejected()
                                             ? "a member rejected"
                                             : attempts.crashes()
                                                     + " members ended without acknowledging",
                                     stream.version(),
                                     stream.id()));
-        } else if (stream.state().isWaiting() && attempts.rejections() == LOGGED_DELIVERIES) {
+        } else if (stream.state().isParkedOrDelayed()
+                && attempts.rejections() == LOGGED_DELIVERIES) {
             warn(
                     "members have rejected version %d of stream %s %d times; the stream stays delayed until the event succeeds"
                             .formatted(stream.version(), stream.id(), LOGGED_DELIVERIES));
@@ -73,7 +74,7 @@ final class ProcessingFailureLogger {
         if (isFull && !wasFull) {
             warn(
                     "the group has reached its limit with %d parked or delayed streams, and delivers only retries; fix the cause and use EGROUP RETRY or SKIP"
-                            .formatted(group.unreleasedCount()));
+                            .formatted(group.unreleasedStreamCount()));
         }
         wasFull = isFull;
     }

@@ -103,7 +103,7 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
 
     private Optional<Stored> read() throws IOException {
         Optional<Map.Entry<Long, byte[]>> last =
-                FirstEventReader.inStream(
+                FirstEventReader.readFromStream(
                         node.reader(),
                         stream.streamId(),
                         stream.partitionKey(),

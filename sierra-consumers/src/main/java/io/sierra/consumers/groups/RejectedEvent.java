@@ -93,7 +93,7 @@ record RejectedEvent(
             GroupStateStream.awaitLatest(node, id);
         }
         Optional<RejectedEvent> found =
-                FirstEventReader.inPartition(
+                FirstEventReader.readFromPartition(
                         reader,
                         id,
                         ScanRange.ascending(sequence, sequence),
@@ -123,7 +123,7 @@ record RejectedEvent(
         long next =
                 reader.scanStream(
                         Tombstone.STREAM,
-                        Tombstone.keyOf(id),
+                        Tombstone.partitionKeyOf(id),
                         new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
                         MAX_TOMBSTONES,
                         reader.watermark(id),

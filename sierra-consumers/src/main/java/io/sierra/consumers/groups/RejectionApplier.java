@@ -69,7 +69,7 @@ final class RejectionApplier {
         this.states = new ArrayList<>(acknowledged.partitions());
         this.backoffMillis = backoffMillis;
         this.nowMillis = nowMillis;
-        this.room = (long) capacity - before.failedCount();
+        this.room = (long) capacity - before.failedStreamCount();
     }
 
     /** Returns the new state. */
@@ -85,14 +85,15 @@ final class RejectionApplier {
 
     private void park(UnacknowledgedEvents.Event event) {
         GroupPartitionState partition = states.get(event.partitionId());
-        FailedStream stream = partition.failed().find(event.stream());
+        FailedStream stream = partition.failedStreams().find(event.stream());
         // Another rejection in the same request may have restored the partition's earlier state.
         // The stream is then missing or unchanged, and must not be parked.
         FailedStream previous =
-                before.partitions().get(event.partitionId()).failed().find(event.stream());
+                before.partitions().get(event.partitionId()).failedStreams().find(event.stream());
         if (stream != null && !stream.equals(previous)) {
             states.set(
-                    event.partitionId(), partition.with(partition.failed().with(stream.parked())));
+                    event.partitionId(),
+                    partition.withFailures(partition.failedStreams().withStream(stream.park())));
         }
     }
 
@@ -102,39 +103,44 @@ final class RejectionApplier {
         GroupPartitionState old = before.partitions().get(id);
         GroupPartitionState partition = states.get(id);
         UnacknowledgedEvents.Event event = rejected.event();
-        if (restarts && (event == null || !old.isOpen(event.stream(), event.sequence()))) {
+        if (restarts
+                && (event == null || !old.isUnacknowledged(event.stream(), event.sequence()))) {
             return old; // voids the token, whose member has skipped the stream's later events
         }
         if (event == null) {
-            return old.restarted();
+            return old.withNextParkingEpoch();
         }
-        FailedStream previous = old.failed().find(event.stream());
+        FailedStream previous = old.failedStreams().find(event.stream());
         FailedStream next;
-        if (!old.isOpen(event.stream(), event.sequence())) {
+        if (!old.isUnacknowledged(event.stream(), event.sequence())) {
             // The event was already acknowledged, so the rejection has no effect. The member has
             // still skipped the stream's later events, which must not count as handled. A new epoch
             // voids their acknowledgement.
             if (previous == null) {
-                return old.restarted();
+                return old.withNextParkingEpoch();
             }
-            next = previous.fenced();
-        } else if (partition.isOpen(event.stream(), event.sequence())) {
-            FailedStream current = partition.failed().find(event.stream());
+            next = previous.fenceInFlightEvents();
+        } else if (partition.isUnacknowledged(event.stream(), event.sequence())) {
+            FailedStream current = partition.failedStreams().find(event.stream());
             if (restarts || previous == null || current == null) {
                 return partition;
             }
-            next = current.fenced(); // the member will also skip a retry that is in flight
+            next =
+                    current
+                            .fenceInFlightEvents(); // the member will also skip a retry that is in
+                                                    // flight
         } else if (previous == null && room-- <= 0) {
             return rejected.request().isRelease()
                     ? rewound(partition, event, old)
-                    : heldBack(partition, event, old.failures().deliveriesWith(event));
+                    : heldBack(partition, event, old.failures().failureCountIncluding(event));
         } else if (rejected.request().isRelease()) {
             next = released(event, old, sender);
         } else {
             next = failed(rejected, event, old, sender);
         }
-        GroupPartitionState changed = partition.with(partition.failed().with(next));
-        return restarts ? changed.restarted() : changed;
+        GroupPartitionState changed =
+                partition.withFailures(partition.failedStreams().withStream(next));
+        return restarts ? changed.withNextParkingEpoch() : changed;
     }
 
     /** Releases an event for whose stream the group has no room. */
@@ -143,8 +149,11 @@ final class RejectionApplier {
             UnacknowledgedEvents.Event event,
             GroupPartitionState old) {
         PartitionFailures failures =
-                old.failures().moved(event.sequence()).with(partition.failed());
-        return new GroupPartitionState(event.sequence(), partition.owner(), failures).restarted();
+                old.failures()
+                        .clearSuspectsBefore(event.sequence())
+                        .withFailedStreams(partition.failedStreams());
+        return new GroupPartitionState(event.sequence(), partition.owner(), failures)
+                .withNextParkingEpoch();
     }
 
     /** Pauses the partition at an event. The delivery limit ignores such a rejection. */
@@ -152,7 +161,8 @@ final class RejectionApplier {
             GroupPartitionState partition, UnacknowledgedEvents.Event event, int deliveries) {
         long delay =
                 RedeliveryBackoff.delayMillis(backoffMillis, deliveries, before.maxDeliveries());
-        long epoch = FailureEpochs.recording(nowMillis + delay, partition.failures().epoch() + 1);
+        long epoch =
+                FailureEpochs.epochAtLeast(nowMillis + delay, partition.failures().epoch() + 1);
         return new GroupPartitionState(
                 event.sequence(),
                 partition.owner(),
@@ -161,7 +171,7 @@ final class RejectionApplier {
                         /* suspectsEnd= */ 0,
                         event.sequence(),
                         deliveries,
-                        partition.failed()));
+                        partition.failedStreams()));
     }
 
     /**
@@ -170,19 +180,21 @@ final class RejectionApplier {
      */
     private FailedStream released(
             UnacknowledgedEvents.Event event, GroupPartitionState old, Sender sender) {
-        FailedStream previous = old.failed().find(event.stream());
+        FailedStream previous = old.failedStreams().find(event.stream());
         if (previous != null) {
-            return previous.advancedTo(event.sequence(), event.version()).withoutHold().fenced();
+            return previous.advancedTo(event.sequence(), event.version())
+                    .endHold()
+                    .fenceInFlightEvents();
         }
         Attempts attempts = old.attemptsOf(event);
-        if (sender == Sender.DEPARTED && attempts.deliveries() == 0) {
+        if (sender == Sender.DEPARTED && attempts.deliveryCount() == 0) {
             attempts = Attempts.NONE; // an event that was never begun has not caused the timeout
         }
         return new FailedStream(
                 event.stream(),
                 event.version(),
                 event.sequence(),
-                FailureEpochs.first(nowMillis),
+                FailureEpochs.initialEpoch(nowMillis),
                 State.RELEASED,
                 /* dueMillis= */ 0,
                 attempts);
@@ -193,22 +205,24 @@ final class RejectionApplier {
             UnacknowledgedEvents.Event event,
             GroupPartitionState old,
             Sender sender) {
-        FailedStream previous = old.failed().find(event.stream());
+        FailedStream previous = old.failedStreams().find(event.stream());
         Attempts earlier = old.attemptsOf(event);
         Attempts attempts = attemptsAfter(rejected, earlier, sender);
         long delay = rejected.request().delayMillis();
         State state = delay == Rejection.PARK ? State.PARKED : State.DELAYED;
         if (delay == Rejection.BACKOFF) {
             int limit = before.maxDeliveries();
-            delay = RedeliveryBackoff.streamDelayMillis(backoffMillis, attempts.failures(), limit);
-            if (limit > 0 && attempts.failures() >= limit) {
+            delay =
+                    RedeliveryBackoff.streamDelayMillis(
+                            backoffMillis, attempts.failureCount(), limit);
+            if (limit > 0 && attempts.failureCount() >= limit) {
                 exhausted.add(event);
             }
         }
         long epoch =
                 previous == null
-                        ? FailureEpochs.first(nowMillis)
-                        : FailureEpochs.recording(nowMillis, previous.epoch() + 1);
+                        ? FailureEpochs.initialEpoch(nowMillis)
+                        : FailureEpochs.epochAtLeast(nowMillis, previous.epoch() + 1);
         return new FailedStream(
                 event.stream(),
                 event.version(),
@@ -221,7 +235,7 @@ final class RejectionApplier {
 
     /** Decides whether a rejection counts toward the delivery limit. */
     private static Attempts attemptsAfter(RejectedEvent rejected, Attempts earlier, Sender sender) {
-        int failures = earlier.failures();
+        int failures = earlier.failureCount();
         int uncounted = earlier.uncounted();
         // If the member's departure has already counted as a crash, the rejection does not count
         // again. For example, a handler times out, and then reports the failure of the same

@@ -133,7 +133,8 @@ final class RejectionReasonWriter {
     private List<AppendResult> submit(List<Batch> batches) {
         List<AppendResult> results = new ArrayList<>();
         for (List<Batch> part : split(batches, MAX_CONCURRENT_APPENDS)) {
-            results.addAll(BlockingAppend.allTo(node, part.stream().map(Batch::append).toList()));
+            results.addAll(
+                    BlockingAppend.appendAll(node, part.stream().map(Batch::append).toList()));
         }
         return results;
     }
@@ -149,7 +150,7 @@ final class RejectionReasonWriter {
      */
     private Optional<Batch> prepare(int id, List<RejectedEvent> events) throws IOException {
         long end = reader.watermark(id);
-        long tombstone = reader.streamVersion(Tombstone.STREAM, Tombstone.keyOf(id), end);
+        long tombstone = reader.streamVersion(Tombstone.STREAM, Tombstone.partitionKeyOf(id), end);
         List<RejectedEvent> added = new ArrayList<>();
         List<NewEvent> records = new ArrayList<>();
         for (RejectedEvent rejected : events) {
@@ -158,11 +159,11 @@ final class RejectionReasonWriter {
             FailedStream.Reason known = attempts.reason();
             if (known != null
                     && known.revision() >= MAX_REVISIONS
-                    && Integer.bitCount(attempts.deliveries()) > 1
+                    && Integer.bitCount(attempts.deliveryCount()) > 1
                     && rejected.request().delayMillis() != Rejection.PARK) {
                 stored.put(rejected, rejected.withReasonAt(known.sequence()));
             } else if (event != null
-                    && FirstEventReader.isIntact(reader, id, event.sequence(), end)) {
+                    && FirstEventReader.hasUnerasedEvent(reader, id, event.sequence(), end)) {
                 StreamId stream = StreamId.of(event.stream());
                 var reason =
                         new RejectionReasonRecord(event.version(), rejected.request().reason());
@@ -203,7 +204,7 @@ final class RejectionReasonWriter {
             long end)
             throws IOException {
         long oldestNanos = TimeUnit.MILLISECONDS.toNanos(nowMillis - REUSE_MILLIS);
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                 reader,
                 RejectionReasonRecord.streamOf(stream),
                 RejectionReasonRecord.keyOf(id),

@@ -54,7 +54,7 @@ final class RetryLagCounter {
         long reservedNanos = remainingNanos / 2;
         for (int id = 0; id < group.partitions().size(); id++) {
             GroupPartitionState partition = group.partitions().get(id);
-            for (FailedStream stream : partition.failed().all()) {
+            for (FailedStream stream : partition.failedStreams().all()) {
                 if (!stream.state().isParked() && stream.sequence() < partition.next()) {
                     streams++;
                     lag +=
@@ -76,7 +76,7 @@ final class RetryLagCounter {
         long startNanos = clock.nanoTime();
         try {
             var finder = new RetryPositionFinder(node, reader, partitionId, stream, watermark);
-            return ReaderPoolGuard.call(() -> count(finder, checkpoint));
+            return ReaderPoolGuard.callWithoutColdStorage(() -> count(finder, checkpoint));
         } catch (ReaderPoolGuard.InArchiveException _) {
             return 1;
         } catch (IOException _) {
@@ -88,9 +88,9 @@ final class RetryLagCounter {
     }
 
     private long count(RetryPositionFinder finder, long checkpoint) throws IOException {
-        PartitionKey key = finder.impliedKey();
+        PartitionKey key = finder.defaultPartitionKey();
         if (key == null || finder.lastVersion(key) < 0) {
-            key = finder.searchKey(finder.stream().sequence() + 1, _ -> true, _ -> {});
+            key = finder.searchPartitionKey(finder.stream().sequence() + 1, _ -> true, _ -> {});
         }
         if (key == null) {
             return 1;
@@ -117,7 +117,7 @@ final class RetryLagCounter {
 
     private Optional<Position> firstFrom(RetryPositionFinder finder, PartitionKey key, long version)
             throws IOException {
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                 reader,
                 StreamId.of(finder.stream().id()),
                 key,

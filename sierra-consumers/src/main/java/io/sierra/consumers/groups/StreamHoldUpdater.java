@@ -21,7 +21,7 @@ import java.util.function.BiFunction;
 record StreamHoldUpdater(ConsumerGroup group, UUID member) {
     boolean exist() {
         return group.partitions().stream()
-                .anyMatch(each -> member.equals(each.owner()) && each.failed().hasHeld());
+                .anyMatch(each -> member.equals(each.owner()) && each.failedStreams().hasHeld());
     }
 
     /**
@@ -33,14 +33,14 @@ record StreamHoldUpdater(ConsumerGroup group, UUID member) {
             return group;
         }
         return withEachPartition((id, partition) -> {
-            FailedStreams streams = partition.failed();
-            for (String streamId : holds.in(id)) {
+            FailedStreams streams = partition.failedStreams();
+            for (String streamId : holds.heldStreamsOf(id)) {
                 FailedStream stream = streams.find(streamId);
                 if (stream != null) {
-                    streams = streams.with(stream.heldIfDue(nowMillis));
+                    streams = streams.withStream(stream.holdIfDue(nowMillis));
                 }
             }
-            return partition.with(streams);
+            return partition.withFailures(streams);
         });
     }
 
@@ -56,10 +56,10 @@ record StreamHoldUpdater(ConsumerGroup group, UUID member) {
      */
     ConsumerGroup fail(StreamHoldRequest kept, long nowMillis, long backoffMillis) {
         return withEachPartition((id, partition) ->
-                partition.changing(
+                partition.mapFailedStreams(
                         State.HELD,
                         stream ->
-                                kept.in(id).contains(stream.id())
+                                kept.heldStreamsOf(id).contains(stream.id())
                                         ? stream
                                         : crashed(stream, nowMillis, backoffMillis)));
     }
@@ -67,14 +67,15 @@ record StreamHoldUpdater(ConsumerGroup group, UUID member) {
     private FailedStream crashed(FailedStream stream, long nowMillis, long backoffMillis) {
         int limit = group.maxDeliveries();
         if (limit == 0) {
-            return stream.withoutHold();
+            return stream.endHold();
         }
         long delayMillis =
                 RedeliveryBackoff.delayMillis(
                         backoffMillis, stream.attempts().crashes() + 1, limit);
         // The member may also have an unacknowledged redelivery of this event. The new epoch voids
         // that delivery, so that the crash counts only once.
-        return stream.crashed(limit, group.isInOutage(), nowMillis + delayMillis).fenced();
+        return stream.recordMemberCrash(limit, group.isInOutage(), nowMillis + delayMillis)
+                .fenceInFlightEvents();
     }
 
     /**
@@ -89,11 +90,12 @@ record StreamHoldUpdater(ConsumerGroup group, UUID member) {
             return false;
         }
         for (int id : group.partitionsOf(member).keySet()) {
-            for (FailedStream stream : group.partitions().get(id).failed().in(State.HELD)) {
-                if (holds.in(id).contains(stream.id())
+            for (FailedStream stream :
+                    group.partitions().get(id).failedStreams().inState(State.HELD)) {
+                if (holds.heldStreamsOf(id).contains(stream.id())
                         && stream.dueMillis() >= earliestMillis
                         && stream.attempts().crashes() > 0
-                        && stream.isParkedByCrash(group.maxDeliveries(), group.isInOutage())) {
+                        && stream.wouldParkOnCrash(group.maxDeliveries(), group.isInOutage())) {
                     return true;
                 }
             }

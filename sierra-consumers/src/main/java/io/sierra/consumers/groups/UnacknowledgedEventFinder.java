@@ -59,7 +59,7 @@ final class UnacknowledgedEventFinder {
                 demands.add(
                         new Demand(
                                 state.group().partitions().get(partitionId),
-                                event -> filter.selects(event) && !history.hasHandled(event)));
+                                event -> filter.matches(event) && !history.hasHandled(event)));
             }
         }
         // The events that only the newer filter selects wait until that filter returns.
@@ -69,8 +69,8 @@ final class UnacknowledgedEventFinder {
                     new Demand(
                             rolledBack.partitions().get(partitionId),
                             event ->
-                                    rolledBack.filter().selects(event)
-                                            && !current.selects(event)
+                                    rolledBack.filter().matches(event)
+                                            && !current.matches(event)
                                             && !history.hasHandled(event)));
         }
         return demands;
@@ -120,7 +120,8 @@ final class UnacknowledgedEventFinder {
         @Override
         public boolean onEvent(EventView event) {
             boolean isOpen =
-                    demand.partition().isOpen(streamId.toString(), event.partitionSequence());
+                    demand.partition()
+                            .isUnacknowledged(streamId.toString(), event.partitionSequence());
             if (isOpen && demand.isSelected().test(event)) {
                 sequence = OptionalLong.of(event.partitionSequence());
             }

@@ -66,17 +66,17 @@ public final class ConsumerLagCalculator {
         this.examinedBytes = new long[ends.length];
     }
 
-    public long of(SubscriptionProgress progress) {
+    public long lagOf(SubscriptionProgress progress) {
         return progress.positions().stream()
                 .mapToLong(at ->
                         at.stream() != null || at.lag() == 0
                                 ? at.lag()
-                                : of(at.partitionId(), at.next()))
+                                : lagOf(at.partitionId(), at.next()))
                 .sum();
     }
 
     /** Returns the lag in one partition, given the consumer's next sequence. */
-    public long of(int partitionId, long next) {
+    public long lagOf(int partitionId, long next) {
         if (next >= ends[partitionId]) {
             return 0;
         }
@@ -96,7 +96,7 @@ public final class ConsumerLagCalculator {
             return;
         }
         try {
-            jumps.put(id, reader.jumps(id));
+            jumps.put(id, reader.sequenceJumps(id));
         } catch (IOException _) {
             jumps.put(id, SequenceJumps.NONE); // an upper bound is more useful than an error
         }
@@ -108,11 +108,12 @@ public final class ConsumerLagCalculator {
 
     /** Returns the number of sequences outside the jumps from a position to the end. */
     private long depthOf(int id, long position) {
-        return jumpsOf(id).countBefore(ends[id]) - jumpsOf(id).countBefore(position);
+        return jumpsOf(id).countSequencesBefore(ends[id])
+                - jumpsOf(id).countSequencesBefore(position);
     }
 
     private long sequenceAt(int id, long depth) {
-        return jumpsOf(id).sequenceAt(jumpsOf(id).countBefore(ends[id]) - depth);
+        return jumpsOf(id).nthSequence(jumpsOf(id).countSequencesBefore(ends[id]) - depth);
     }
 
     private boolean hasBudget(int id) {

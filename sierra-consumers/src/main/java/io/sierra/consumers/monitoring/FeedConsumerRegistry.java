@@ -26,7 +26,7 @@ public final class FeedConsumerRegistry {
     }
 
     /** Returns the pollers that belong to no group. */
-    public NamedFeedConsumers named() {
+    public NamedFeedConsumers namedConsumers() {
         return named;
     }
 
@@ -36,7 +36,7 @@ public final class FeedConsumerRegistry {
     }
 
     /** Releases the memory of the idle pollers that belong to no group. */
-    public void expire(long nowNanos) {
+    public void expireIdleConsumers(long nowNanos) {
         var _ = named.active(nowNanos);
     }
 

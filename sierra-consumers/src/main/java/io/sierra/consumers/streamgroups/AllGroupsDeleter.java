@@ -8,7 +8,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
 import java.util.List;
 
@@ -30,15 +30,15 @@ final class AllGroupsDeleter {
             if (stream.logEnd() == 0) {
                 return stream.exists();
             }
-            if (!(BlockingAppend.to(node, appendOf(stream, nowMillis))
+            if (!(BlockingAppend.append(node, appendOf(stream, nowMillis))
                     instanceof AppendResult.Refused(var failure))) {
                 return true;
             }
             if (!(failure instanceof Failure.WrongExpectedVersion)) {
-                throw new RefusedException(failure);
+                throw new CommandRejectedException(failure);
             }
         }
-        throw new RefusedException(
+        throw new CommandRejectedException(
                 "TRYAGAIN the consumer groups of '%s' keep changing: stop their consumers first"
                         .formatted(id));
     }
@@ -50,7 +50,7 @@ final class AllGroupsDeleter {
     private static Command.AppendMany appendOf(GroupStreamView stream, long nowMillis) {
         long end = stream.logEnd();
         byte[] batch = new GroupRequestBatch(nowMillis, /* maxDeliveries= */ 0, List.of()).encode();
-        byte[] snapshot = new GroupsSnapshot(end + 1, new GroupStateMachine()).encode();
+        byte[] snapshot = new StreamGroupsState(end + 1, new GroupStateMachine()).encode();
         return new Command.AppendMany(
                 stream.key(),
                 List.of(

@@ -135,7 +135,7 @@ final class BlockedConsumerQueue {
                                 new Command.StreamStart(
                                         stream.id(),
                                         stream.key(),
-                                        new Command.Start.At(stream.end())),
+                                        new Command.Start.At(stream.nextVersion())),
                                 new Command.StreamStart(
                                         stream.logId(),
                                         stream.key(),
@@ -143,7 +143,7 @@ final class BlockedConsumerQueue {
                         /* count= */ 1,
                         /* blockMillis= */ 0);
         Failure failure = last == null ? null : last.end.join();
-        failure = failure == null ? subscriptions.problemWith(next) : failure;
+        failure = failure == null ? subscriptions.validate(next) : failure;
         if (failure != null) {
             fail(ErrorReplies.of(failure));
         } else {
@@ -189,7 +189,7 @@ final class BlockedConsumerQueue {
         }
 
         @Override
-        public void onEnd(IntToLongFunction next) {
+        public void onComplete(IntToLongFunction next) {
             end.complete(null);
             wake.run();
         }

@@ -54,7 +54,7 @@ public final class CallBatch {
         }
         DeliveryLimit before = demand.get(take.group());
         long unclaimed =
-                groups.stream().end()
+                groups.stream().nextVersion()
                         - group.position().next()
                         - (before == null ? 0 : before.count());
         return unclaimed > 0 || (!claimed.contains(take.group()) && dueMillis(take) <= nowMillis);
@@ -65,7 +65,7 @@ public final class CallBatch {
         StreamGroup group = Objects.requireNonNull(groups.group(take.group()));
         if (dueMillis(take) <= nowMillis) {
             return group.pending()
-                    .due(nowMillis, take.minIdleMillis(), !groups.setsAside())
+                    .due(nowMillis, take.minIdleMillis(), !groups.parks())
                     .iterator()
                     .next()
                     .entry()
@@ -83,7 +83,7 @@ public final class CallBatch {
     }
 
     /** Returns true if the group's pending list is full and {@code take} can claim no old entry. */
-    public boolean isOverLimit(Take take) {
+    public boolean isPendingLimitReached(Take take) {
         StreamGroup group = groups.group(take.group());
         return group != null
                 && !take.needsNoAck()

@@ -22,7 +22,7 @@ final class DeduplicatedRequeueWarning implements MonitoringCall {
 
     /** Checks while planning, because an XACK in the same batch would remove the entry. */
     @Override
-    public @Nullable GroupRequest plan(CallBatch round) {
+    public @Nullable GroupRequest planRequest(CallBatch round) {
         LoadedConsumerGroups groups = round.groups();
         for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
             if (named.getValue().pending().find(entry) != null
@@ -40,7 +40,7 @@ final class DeduplicatedRequeueWarning implements MonitoringCall {
     }
 
     @Override
-    public void answer(CallBatch round) {}
+    public void reply(CallBatch round) {}
 
     @Override
     public void fail(String error) {}

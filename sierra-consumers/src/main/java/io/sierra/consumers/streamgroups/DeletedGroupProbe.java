@@ -40,7 +40,7 @@ final class DeletedGroupProbe {
     private boolean mayHaveGroups;
 
     /** The snapshot that covers most of the log, among those read so far. */
-    private @Nullable GroupsSnapshot start;
+    private @Nullable StreamGroupsState start;
 
     /** A log with an event or a snapshot above {@code maxBytes} counts as having groups. */
     DeletedGroupProbe(ListedStream log, EventReader reader, long maxBytes) {
@@ -124,7 +124,7 @@ final class DeletedGroupProbe {
 
     private void readSnapshot(Event event) throws IOException {
         try {
-            GroupsSnapshot snapshot = GroupRequestLogReplayer.decode(event, this::reserve);
+            StreamGroupsState snapshot = GroupRequestLogReplayer.decode(event, this::reserve);
             if (snapshot != null && snapshot.end() > startVersion()) {
                 start = snapshot;
             }

@@ -6,9 +6,9 @@ import io.sierra.consumers.streamgroups.StreamGroupMemoryBudget.Purpose;
 import io.sierra.consumers.subscription.SubscriptionManager;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
@@ -354,7 +354,7 @@ final class GroupCallBatcher {
         waitMillis = TICK_MILLIS;
         try {
             if (isClosed) {
-                throw new RefusedException(new Failure.ShuttingDown());
+                throw new CommandRejectedException(new Failure.ShuttingDown());
             }
             if (!taken.isEmpty() || !staysUnloaded()) {
                 serve(taken);
@@ -420,7 +420,7 @@ final class GroupCallBatcher {
         boolean isLatest =
                 mustAskLeader
                         || node.cluster() == null
-                        || open.stream().anyMatch(GroupCall::needsLatest);
+                        || open.stream().anyMatch(GroupCall::needsReadBarrier);
         mustAskLeader = false;
         boolean isCalled = !open.stream().allMatch(MonitoringCall.class::isInstance);
         if (isCalled) {
@@ -487,7 +487,7 @@ final class GroupCallBatcher {
 
     private void plan(CallBatch round, GroupCall call, boolean isLatest, List<PlannedCall> plans) {
         try {
-            GroupRequest request = call.plan(round);
+            GroupRequest request = call.planRequest(round);
             if (request != null) {
                 round.add(request);
             }
@@ -513,7 +513,7 @@ final class GroupCallBatcher {
                         .map(PlannedCall::call)
                         .toList();
         if (changes.isEmpty()) {
-            readOnlyCalls.forEach(call -> answer(call, () -> call.answer(round)));
+            readOnlyCalls.forEach(call -> answer(call, () -> call.reply(round)));
             return false;
         }
         List<GroupRequestResult> outcomes;
@@ -532,7 +532,7 @@ final class GroupCallBatcher {
                     call,
                     () -> {
                         if (!UnknownOutcomeErrorMapper.afterAppend(
-                                () -> call.answer(round, outcome))) {
+                                () -> call.reply(round, outcome))) {
                             calls.add(call);
                         }
                     });
@@ -543,8 +543,8 @@ final class GroupCallBatcher {
             answer(
                     call,
                     () -> {
-                        if (call.plan(after) == null) {
-                            call.answer(after);
+                        if (call.planRequest(after) == null) {
+                            call.reply(after);
                         } else {
                             calls.add(call);
                         }
@@ -580,8 +580,8 @@ final class GroupCallBatcher {
 
     /** Returns the error reply. After a bug, discards the groups so that they are reloaded. */
     private String textOf(Throwable problem) {
-        if (problem instanceof RefusedException rejection) {
-            return rejection.text();
+        if (problem instanceof CommandRejectedException rejection) {
+            return rejection.errorReply();
         }
         if (problem instanceof StateMemoryExceededException noMemory) {
             return noMemory.text();
@@ -593,6 +593,6 @@ final class GroupCallBatcher {
                     problem);
             groups = null;
         }
-        return ErrorReplies.of(ReadExceptionMapper.of(problem));
+        return ErrorReplies.of(ReadExceptionMapper.toFailure(problem));
     }
 }

@@ -104,7 +104,7 @@ final class GroupMemoryReservation {
      */
     void require(long bytes) {
         if (bytes > stateBytes && mode == Mode.COMMITTED) {
-            shared.budget().add(bytes - stateBytes);
+            shared.budget().forceReserve(bytes - stateBytes);
             stateBytes = bytes;
         }
         if (tryReserve(bytes, mode == Mode.OBSERVE ? Purpose.OBSERVE : Purpose.LOAD)) {
@@ -130,20 +130,20 @@ final class GroupMemoryReservation {
         if (bytes > limitBytes / 2 && mode != Mode.COMMITTED) {
             throw cannotLoad(limitBytes);
         }
-        shared.budget().add(bytes - pageBytes);
+        shared.budget().forceReserve(bytes - pageBytes);
         pageBytes = bytes;
     }
 
     /** Sets the reservation to the actual size of the state. */
     void settle(long bytes) {
-        shared.budget().add(bytes - stateBytes - pageBytes);
+        shared.budget().forceReserve(bytes - stateBytes - pageBytes);
         stateBytes = bytes;
         pageBytes = 0;
     }
 
     /** Returns the rejection of a request that adds {@code what}. */
     StateMemoryExceededException cannotAdd(String what) {
-        return new StateMemoryExceededException(shared.budget().exhausted(what), stateBytes);
+        return new StateMemoryExceededException(shared.budget().outOfMemoryError(what), stateBytes);
     }
 
     private StateMemoryExceededException cannotLoad(long bytes) {
@@ -153,7 +153,8 @@ final class GroupMemoryReservation {
                                 + " DESTROYALL"
                         : "other state is in use, try again";
         return new StateMemoryExceededException(
-                shared.budget().exhausted("the consumer groups of '%s'".formatted(stream), remedy),
+                shared.budget()
+                        .outOfMemoryError("the consumer groups of '%s'".formatted(stream), remedy),
                 bytes);
     }
 }

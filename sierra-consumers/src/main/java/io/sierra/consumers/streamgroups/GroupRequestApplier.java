@@ -53,7 +53,7 @@ final class GroupRequestApplier {
     }
 
     GroupRequestResult forgetConsumer(String name) {
-        List<UnackedEntry> own = List.copyOf(list.of(name).values());
+        List<UnackedEntry> own = List.copyOf(list.entriesOf(name).values());
         for (UnackedEntry old : own) {
             list.put(
                     new UnackedEntry(
@@ -104,14 +104,16 @@ final class GroupRequestApplier {
     }
 
     GroupRequestResult readAgain(ReadAgain read) {
-        Iterable<UnackedEntry> own = list.of(read.consumer()).tailMap(read.first(), true).values();
+        Iterable<UnackedEntry> own =
+                list.entriesOf(read.consumer()).tailMap(read.first(), true).values();
         redeliver(own, read.consumer(), read.limit(), /* isDelivery= */ true);
         return end(read.consumer(), /* cursor= */ null);
     }
 
     GroupRequestResult autoClaim(AutoClaim claim) {
         Iterable<UnackedEntry> due =
-                list.dueFrom(claim.first(), nowMillis, claim.minIdleMillis(), maxDeliveries == 0);
+                list.claimableFrom(
+                        claim.first(), nowMillis, claim.minIdleMillis(), maxDeliveries == 0);
         redeliver(due, claim.consumer(), claim.limit(), claim.isDelivery());
         boolean mayHaveMore =
                 !deliveries.isEmpty() && (isFull || deliveries.size() == claim.limit().count());
@@ -159,7 +161,7 @@ final class GroupRequestApplier {
         }
         for (TrackedEntry entry : claim.entries()) {
             UnackedEntry old = findOrForce(entry, /* count= */ 1);
-            if (old == null || !old.isDue(nowMillis, claim.minIdleMillis())) {
+            if (old == null || !old.isClaimable(nowMillis, claim.minIdleMillis())) {
                 continue;
             }
             if (!deliver(deliveryOf(old), claim.limit())) {
@@ -196,7 +198,7 @@ final class GroupRequestApplier {
             released++;
         }
         return new GroupRequestResult(
-                /* isRefused= */ false, released, List.of(), parked, /* cursor= */ null);
+                /* isRejected= */ false, released, List.of(), parked, /* cursor= */ null);
     }
 
     /**
@@ -231,7 +233,7 @@ final class GroupRequestApplier {
     private GroupRequestResult end(String consumer, @Nullable TrackedEntry cursor) {
         touchConsumer(consumer);
         return new GroupRequestResult(
-                /* isRefused= */ false, deliveries.size(), deliveries, parked, cursor);
+                /* isRejected= */ false, deliveries.size(), deliveries, parked, cursor);
     }
 
     /** Records a consumer's activity, and once an hour removes idle consumers. */
@@ -248,7 +250,7 @@ final class GroupRequestApplier {
             group.consumers().values().stream()
                     .filter(other ->
                             nowMillis - other.seenMillis() > CONSUMER_EXPIRY_MILLIS
-                                    && list.of(other.name()).isEmpty())
+                                    && list.entriesOf(other.name()).isEmpty())
                     .map(Consumer::name)
                     .toList()
                     .forEach(group::remove);

@@ -14,7 +14,7 @@ interface GroupRequestLog {
     record Event(long version, boolean isSnapshot, byte[] payload) {}
 
     /** Returns the exclusive end of the readable versions. */
-    long end();
+    long endVersion();
 
     /** Waits until every event that is committed on any node is readable here. */
     void refreshFromLeader() throws IOException;

@@ -74,10 +74,10 @@ final class GroupRequestLogReplayer {
 
     /** Applies all events that are readable on this node. */
     void catchUp() throws IOException {
-        if (position == 0 && log.end() > 0) {
+        if (position == 0 && log.endVersion() > 0) {
             skipToSnapshot();
         }
-        readUpTo(log.end());
+        readUpTo(log.endVersion());
     }
 
     /**
@@ -93,7 +93,7 @@ final class GroupRequestLogReplayer {
 
     private void readUpTo(long end) throws IOException {
         while (position < end) {
-            if (end > log.end()) {
+            if (end > log.endVersion()) {
                 throw new IOException(
                         "the latest events of " + name + " have not reached this node yet");
             }
@@ -136,9 +136,9 @@ final class GroupRequestLogReplayer {
     private boolean skipToSnapshot() throws IOException {
         long before = position;
         // The last snapshot may not cover the most, because its node may have lagged.
-        Event event = log.lastSnapshot(position, log.end());
+        Event event = log.lastSnapshot(position, log.endVersion());
         while (event != null) {
-            GroupsSnapshot snapshot = decode(event, memory::require);
+            StreamGroupsState snapshot = decode(event, memory::require);
             if (snapshot != null && snapshot.end() > position) {
                 lists = snapshot.lists();
                 position = snapshot.end();
@@ -150,12 +150,13 @@ final class GroupRequestLogReplayer {
         return position > before;
     }
 
-    static @Nullable GroupsSnapshot decode(Event event, LongConsumer reserve) throws IOException {
-        GroupsSnapshot snapshot = GroupsSnapshot.decode(event.payload(), reserve);
+    static @Nullable StreamGroupsState decode(Event event, LongConsumer reserve)
+            throws IOException {
+        StreamGroupsState snapshot = StreamGroupsState.decode(event.payload(), reserve);
         // An import may have renumbered the events with lower versions.
         return snapshot == null || snapshot.end() <= event.version()
                 ? snapshot
-                : new GroupsSnapshot(event.version(), snapshot.lists());
+                : new StreamGroupsState(event.version(), snapshot.lists());
     }
 
     private void apply(Event event) throws IOException {
@@ -208,7 +209,7 @@ final class GroupRequestLogReplayer {
      * snapshot wins, which is how an empty snapshot deletes all groups.
      */
     private void verify(Event event) throws IOException {
-        GroupsSnapshot snapshot = decode(event, this::reserveCopy);
+        StreamGroupsState snapshot = decode(event, this::reserveCopy);
         if (snapshot == null) {
             return;
         }
@@ -218,7 +219,7 @@ final class GroupRequestLogReplayer {
         snapshotEnd = snapshot.end();
         GroupStateMachine fromSnapshot = snapshot.lists();
         if (replay(fromSnapshot, snapshot.end())
-                && new GroupsSnapshot(position, fromSnapshot).digest() != digest()) {
+                && new StreamGroupsState(position, fromSnapshot).digest() != digest()) {
             if (!fromSnapshot.groups().isEmpty()) {
                 LOG.error(
                         "the snapshot at version {} of {} differs from the groups in this node's"
@@ -252,7 +253,7 @@ final class GroupRequestLogReplayer {
     }
 
     long digest() {
-        return new GroupsSnapshot(position, lists).digest();
+        return new StreamGroupsState(position, lists).digest();
     }
 
     /**
@@ -266,7 +267,7 @@ final class GroupRequestLogReplayer {
 
     /** Encodes a snapshot. Resets {@link #needsSnapshot}, even if it is never stored. */
     byte[] takeSnapshot() {
-        byte[] payload = new GroupsSnapshot(position, lists).encode();
+        byte[] payload = new StreamGroupsState(position, lists).encode();
         snapshotBytes = payload.length;
         bytesSinceSnapshot = 0;
         peakBytes = lists.sizeBytes();

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The result of applying a {@link GroupRequest}, such as a read or an acknowledgement, to a
  * consumer group.
  *
- * @param isRefused true if the group does not exist or, for a creation, already exists
+ * @param isRejected true if the group does not exist or, for a creation, already exists
  * @param count the number of items changed; for an offer, the number of offered versions that other
  *     nodes had already delivered
  * @param deliveries the entries that were delivered
@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param cursor the pending entry at which {@code XAUTOCLAIM} continues; null at the end
  */
 public record GroupRequestResult(
-        boolean isRefused,
+        boolean isRejected,
         long count,
         List<Delivery> deliveries,
         List<TrackedEntry> setAside,
         @Nullable TrackedEntry cursor) {
-    static final GroupRequestResult REFUSED =
+    static final GroupRequestResult REJECTED =
             new GroupRequestResult(true, 0, List.of(), List.of(), null);
 
     /**

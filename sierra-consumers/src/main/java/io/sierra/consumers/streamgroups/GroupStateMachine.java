@@ -74,7 +74,7 @@ final class GroupStateMachine {
                 add(name, new StreamGroup(position, version, /* dropped= */ 0, /* sweptHour= */ 0));
                 outcomes.add(GroupRequestResult.of(1));
             } else {
-                outcomes.add(GroupRequestResult.REFUSED);
+                outcomes.add(GroupRequestResult.REJECTED);
             }
         }
         return outcomes;
@@ -136,7 +136,7 @@ final class GroupStateMachine {
             long version,
             Map<String, Offer> offers) {
         return switch (request) {
-            case Create _ -> GroupRequestResult.REFUSED;
+            case Create _ -> GroupRequestResult.REJECTED;
             case Destroy(var name) -> {
                 groups.remove(name);
                 sizeBytes -= GroupHeapEstimator.ofGroup(name) + group.contentBytes();

@@ -6,7 +6,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -87,7 +87,7 @@ public final class GroupStreamView {
     void refresh() throws IOException {
         Failure failure = node.failureOf(partitionId);
         if (failure != null) {
-            throw new RefusedException(failure);
+            throw new CommandRejectedException(failure);
         }
         long now = reader().watermark(partitionId);
         if (now > watermark) {
@@ -108,7 +108,7 @@ public final class GroupStreamView {
     static void awaitLatest(Node node, int... partitionIds) {
         Failure failure = node.readBarrier(partitionIds).join();
         if (failure != null) {
-            throw new RefusedException(failure);
+            throw new CommandRejectedException(failure);
         }
     }
 
@@ -130,7 +130,7 @@ public final class GroupStreamView {
     }
 
     /** Returns the version that the stream's next entry will get. */
-    public long end() {
+    public long nextVersion() {
         return end;
     }
 
@@ -195,7 +195,7 @@ public final class GroupStreamView {
     }
 
     /** Returns the entries with their sizes filled in. Missing or erased entries stay unchanged. */
-    public List<TrackedEntry> withSizes(List<TrackedEntry> named) throws IOException {
+    public List<TrackedEntry> resolveEntrySizes(List<TrackedEntry> named) throws IOException {
         List<TrackedEntry> found = new ArrayList<>();
         for (TrackedEntry entry : named) {
             found.add(withSize(entry));

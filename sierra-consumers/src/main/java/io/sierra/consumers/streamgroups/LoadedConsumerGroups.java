@@ -5,7 +5,7 @@ import io.sierra.consumers.streamgroups.StreamGroup.Consumer;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.ConsumerClock;
 import java.io.IOException;
 import java.security.MessageDigest;
@@ -96,7 +96,7 @@ public final class LoadedConsumerGroups {
     }
 
     /** Returns true if parking is enabled, so that claims skip parked entries. */
-    public boolean setsAside() {
+    public boolean parks() {
         return maxDeliveries > 0;
     }
 
@@ -199,7 +199,7 @@ public final class LoadedConsumerGroups {
     }
 
     private void logSetAside(TrackedEntry entry, String group) {
-        if (setsAside()) {
+        if (parks()) {
             LOG.warn(
                     "entry {} of stream {} is parked in consumer group {}: use XCLAIM to deliver it"
                             + " again",
@@ -231,18 +231,18 @@ public final class LoadedConsumerGroups {
     }
 
     /** Removes erased or trimmed entries from a pending list. A rejection is only logged. */
-    public void drop(String group, List<TrackedEntry> deleted) throws IOException {
+    public void dropPendingEntries(String group, List<TrackedEntry> deleted) throws IOException {
         if (deleted.isEmpty()) {
             return;
         }
         try {
             var _ = store(clock.millis(), List.of(new GroupRequest.Drop(group, deleted)));
-        } catch (RefusedException e) { // the other entries must still reach their consumer
+        } catch (CommandRejectedException e) { // the other entries must still reach their consumer
             LOG.debug(
                     "cannot remove the deleted entries of {} from the pending list, will retry at"
                             + " the next claim: {}",
                     stream.id(),
-                    e.text());
+                    e.errorReply());
         }
     }
 
@@ -258,7 +258,8 @@ public final class LoadedConsumerGroups {
                                     .map(UnackedEntry::entry)
                                     .toList();
             for (int i = 0; i < deleted.size(); i += MAX_DROPPED) {
-                drop(name, deleted.subList(i, Math.min(i + MAX_DROPPED, deleted.size())));
+                dropPendingEntries(
+                        name, deleted.subList(i, Math.min(i + MAX_DROPPED, deleted.size())));
             }
             count += deleted.size();
         }
@@ -280,7 +281,7 @@ public final class LoadedConsumerGroups {
                     && clock.nanoTime() - untrimmed.getFirst().atNanos() > TRIM_DELAY_NANOS) {
                 log.trim(untrimmed.removeFirst().end());
             }
-        } catch (IOException | RefusedException e) {
+        } catch (IOException | CommandRejectedException e) {
             LOG.warn("cannot snapshot or trim {}, will retry: {}", stream.logId(), e.getMessage());
         }
     }
@@ -303,7 +304,7 @@ public final class LoadedConsumerGroups {
      *
      * @return null if there is no such group
      */
-    public Command.@Nullable Append acknowledgement(String name, List<TrackedEntry> entries) {
+    public Command.@Nullable Append buildAckAppend(String name, List<TrackedEntry> entries) {
         StreamGroup group = group(name);
         if (group == null) {
             return null;
@@ -341,8 +342,8 @@ public final class LoadedConsumerGroups {
         }
     }
 
-    /** Returns the entry count of the {@link #acknowledgement} at a version; null if unknown. */
-    public @Nullable Long acknowledgedAt(long version) {
+    /** Returns the entry count of the {@link #buildAckAppend} at a version; null if unknown. */
+    public @Nullable Long acknowledgedCountAt(long version) {
         return reader.acknowledgedAt(version);
     }
 
@@ -355,7 +356,7 @@ public final class LoadedConsumerGroups {
     }
 
     /** Returns the time of the consumer's last request, as far as this node knows. */
-    public long seenMillis(String group, Consumer consumer) {
+    public long lastSeenMillis(String group, Consumer consumer) {
         StreamGroup known = group(group);
         return Math.max(
                 consumer.seenMillis(), known == null ? 0 : known.polledMillis(consumer.name()));
@@ -365,19 +366,20 @@ public final class LoadedConsumerGroups {
      * Returns when {@code take} can get an entry from its group: 0 now, or the maximum for never.
      */
     long readyMillis(StreamGroup group, GroupRequest.Take take) {
-        return stream.end() > group.position().next() ? 0 : dueMillis(group, take);
+        return stream.nextVersion() > group.position().next() ? 0 : dueMillis(group, take);
     }
 
     /** Returns when {@code take} can claim a pending entry, or {@link Long#MAX_VALUE} for never. */
     long dueMillis(StreamGroup group, GroupRequest.Take take) {
         return take.minIdleMillis() == GroupRequest.NONE
                 ? Long.MAX_VALUE
-                : group.pending().firstDueMillis(take.minIdleMillis(), !setsAside());
+                : group.pending().firstDueMillis(take.minIdleMillis(), !parks());
     }
 
     /** Returns the number of entries that a group has yet to deliver. */
     public long lagOf(StreamGroup group) throws IOException {
-        return Math.max(0, stream.end() - Math.max(group.position().next(), stream.first()));
+        return Math.max(
+                0, stream.nextVersion() - Math.max(group.position().next(), stream.first()));
     }
 
     List<GroupStatus> status() throws IOException {
@@ -390,7 +392,7 @@ public final class LoadedConsumerGroups {
                             named.getKey(),
                             lagOf(group),
                             group.pending().size(),
-                            group.pending().setAsideCount(),
+                            group.pending().parkedCount(),
                             group.consumers().size(),
                             group.dropped()));
         }

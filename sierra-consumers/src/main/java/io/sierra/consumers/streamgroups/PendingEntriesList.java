@@ -42,7 +42,7 @@ public final class PendingEntriesList {
         return byVersion.size();
     }
 
-    public int setAsideCount() {
+    public int parkedCount() {
         indexNewEntries();
         return parked.size();
     }
@@ -59,7 +59,7 @@ public final class PendingEntriesList {
     }
 
     /** Returns a consumer's entries by version. Callers must not modify the map. */
-    public NavigableMap<Long, UnackedEntry> of(String consumer) {
+    public NavigableMap<Long, UnackedEntry> entriesOf(String consumer) {
         indexNewEntries();
         return byConsumer.getOrDefault(consumer, Collections.emptyNavigableMap());
     }
@@ -76,7 +76,8 @@ public final class PendingEntriesList {
                 Stream.iterate(
                                 after(null, includeParked),
                                 pending ->
-                                        pending != null && pending.isDue(nowMillis, minIdleMillis),
+                                        pending != null
+                                                && pending.isClaimable(nowMillis, minIdleMillis),
                                 pending -> after(pending, includeParked))
                         .iterator();
     }
@@ -98,7 +99,7 @@ public final class PendingEntriesList {
     }
 
     /** Returns the claimable entries in version order, starting at version {@code first}. */
-    public Iterable<UnackedEntry> dueFrom(
+    public Iterable<UnackedEntry> claimableFrom(
             long first, long nowMillis, long minIdleMillis, boolean includeParked) {
         NavigableMap<Long, UnackedEntry> sorted = new TreeMap<>();
         for (UnackedEntry pending : due(nowMillis, minIdleMillis, includeParked)) {
@@ -107,7 +108,7 @@ public final class PendingEntriesList {
                 return () ->
                         byVersion.tailMap(first, true).values().stream()
                                 .filter(any ->
-                                        any.isDue(nowMillis, minIdleMillis)
+                                        any.isClaimable(nowMillis, minIdleMillis)
                                                 && (includeParked || !any.isSetAside()))
                                 .iterator();
             }

@@ -11,7 +11,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
@@ -49,7 +49,7 @@ final class StoredGroupRequestLog implements GroupRequestLog {
     }
 
     @Override
-    public long end() {
+    public long endVersion() {
         return stream.logEnd();
     }
 
@@ -124,7 +124,7 @@ final class StoredGroupRequestLog implements GroupRequestLog {
     void trim(long firstVersion) throws IOException {
         int partitionId = node.partitioning().partitionOf(stream.key());
         NewTombstone tombstone =
-                ExpiryTombstoneFactory.trim(
+                ExpiryTombstoneFactory.createTrim(
                         node.reader(),
                         partitionId,
                         stream.logId(),
@@ -139,9 +139,9 @@ final class StoredGroupRequestLog implements GroupRequestLog {
     }
 
     private long append(Command.Append command) {
-        return switch (BlockingAppend.to(node, command)) {
+        return switch (BlockingAppend.append(node, command)) {
             case AppendResult.Appended appended -> appended.events().getFirst().streamVersion();
-            case AppendResult.Refused(var failure) -> throw new RefusedException(failure);
+            case AppendResult.Refused(var failure) -> throw new CommandRejectedException(failure);
         };
     }
 }

@@ -7,7 +7,7 @@ import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
@@ -61,8 +61,8 @@ public final class StreamGroupLister {
      *
      * @param maxEntries the maximum number of parked entries to list per group
      */
-    public List<Shown> all(Predicate<StreamId> isVisible, int maxEntries) throws IOException {
-        KnownPartitionEndsCheck.requireKnown(node);
+    public List<Shown> listAll(Predicate<StreamId> isVisible, int maxEntries) throws IOException {
+        KnownPartitionEndsCheck.requireAllEndsKnown(node);
         List<StreamId> streams =
                 streams(node.reader(), _ -> true).stream().filter(isVisible).toList();
         Queue<CompletableFuture<Optional<List<Shown>>>> answers = new ArrayDeque<>();
@@ -76,7 +76,7 @@ public final class StreamGroupLister {
                         GroupHeapEstimator.ofListed(group.status())
                                 + (group.setAside().size() * ID_BYTES);
                 if (!all.isEmpty() && bytes > groups.maxListingBytes()) {
-                    throw new RefusedException(
+                    throw new CommandRejectedException(
                             "OOM the list of consumer groups would exceed the %d bytes that limits.memory_bytes allows: name a stream, list fewer ids, or use XINFO GROUPS"
                                     .formatted(groups.maxListingBytes()));
                 }
@@ -90,30 +90,30 @@ public final class StreamGroupLister {
         try {
             return answer.join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof RefusedException refusal ? refusal : e;
+            throw e.getCause() instanceof CommandRejectedException rejection ? rejection : e;
         }
     }
 
     /** Describes a stream that fits only if others are evicted, one stream at a time. */
     private List<Shown> load(StreamId stream, int maxEntries) {
         try {
-            return groups.ask(stream, loaded -> summarize(loaded, maxEntries));
-        } catch (RefusedException _) {
+            return groups.query(stream, loaded -> summarize(loaded, maxEntries));
+        } catch (CommandRejectedException _) {
             return List.of();
         }
     }
 
     /** Returns the groups stored or used on this node, within 500 ms and without remote calls. */
-    public List<GroupStatus> nearby() {
+    public List<GroupStatus> listLocal() {
         try {
-            NodeReader reader = node.reader().nearby();
-            for (StreamId stream : streams(reader, reader::isNear)) {
+            NodeReader reader = node.reader().localOnly();
+            for (StreamId stream : streams(reader, reader::isLocal)) {
                 var _ = observe(stream, _ -> List.of());
             }
         } catch (IOException | RuntimeException e) {
             LOG.debug("cannot list the streams that have consumer groups", e);
         }
-        return groups.loaded();
+        return groups.recentlyUsedGroups();
     }
 
     /** Returns the first streams that have groups. */
@@ -139,14 +139,14 @@ public final class StreamGroupLister {
                     streams.add(StreamId.of(name));
                 }
             }
-            rest = page.goesOnAfter().map(name -> LOGS.after(name.utf8())).orElse(null);
+            rest = page.resumeAfter().map(name -> LOGS.after(name.utf8())).orElse(null);
         }
         return List.copyOf(streams);
     }
 
     private boolean mayHaveGroups(StreamId stream, ListedStream log, EventReader reader) {
         try {
-            return groups.hasReportedGroups(stream) || !groups.areAllDeleted(log, reader);
+            return groups.hasReportedGroups(stream) || !groups.areAllGroupsDeleted(log, reader);
         } catch (IOException _) {
             return true; // one unreadable log must not fail the listing
         }
@@ -160,14 +160,14 @@ public final class StreamGroupLister {
                 stream,
                 new MonitoringCall() {
                     @Override
-                    public void answer(CallBatch round) throws IOException {
-                        answer.complete(Optional.of(question.answer(round.groups())));
+                    public void reply(CallBatch round) throws IOException {
+                        answer.complete(Optional.of(question.evaluate(round.groups())));
                     }
 
                     @Override
                     public void fail(String error) {
                         if (error.startsWith("TRYAGAIN")) {
-                            answer.completeExceptionally(new RefusedException(error));
+                            answer.completeExceptionally(new CommandRejectedException(error));
                             return;
                         }
                         answer.complete(

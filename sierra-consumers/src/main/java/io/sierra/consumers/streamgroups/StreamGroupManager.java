@@ -7,8 +7,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.storage.read.EventReader;
@@ -63,7 +63,7 @@ public final class StreamGroupManager implements AutoCloseable {
     /** A read-only query of a stream's groups, run on the stream's thread. */
     public interface Question<T> {
         /** Returns the result, which must not refer to mutable state. */
-        T answer(LoadedConsumerGroups groups) throws IOException;
+        T evaluate(LoadedConsumerGroups groups) throws IOException;
     }
 
     /**
@@ -115,14 +115,14 @@ public final class StreamGroupManager implements AutoCloseable {
      * Returns the indexes of streams that know the consumer and have no entry for it. Blocks. Only
      * a {@linkplain #submit call} can determine the state of the other streams.
      *
-     * @throws RefusedException if the read barrier fails
+     * @throws CommandRejectedException if the read barrier fails
      */
-    public BitSet findEmpty(List<StreamId> streams, GroupRequest.Take take) {
+    public BitSet findStreamsWithoutEntries(List<StreamId> streams, GroupRequest.Take take) {
         return new CaughtUpStreamFinder(node, queues, take, clock.millis()).in(streams);
     }
 
     /** Adds a blocked consumer to the end of a stream's wait queue. */
-    public void lineUp(StreamId stream, BlockedConsumer waiter) {
+    public void enqueueBlockedConsumer(StreamId stream, BlockedConsumer waiter) {
         GroupCallBatcher known = queues.get(stream);
         if (known != null && known.tryLineUp(waiter)) {
             return;
@@ -150,7 +150,7 @@ public final class StreamGroupManager implements AutoCloseable {
         }
         if (!memory.tryReserve(GroupHeapEstimator.STREAM_BYTES, purpose, /* exemptBytes= */ 0)) {
             return memory.budget()
-                    .exhausted(
+                    .outOfMemoryError(
                             "the consumer groups of another stream",
                             "other state is in use, try again");
         }
@@ -244,15 +244,15 @@ public final class StreamGroupManager implements AutoCloseable {
     public boolean destroyAll(StreamId stream) throws IOException {
         boolean exists = AllGroupsDeleter.run(node, stream, clock.millis());
         try {
-            var _ = ask(stream, _ -> true); // frees the memory of the loaded groups
-        } catch (RefusedException e) {
-            LOG.debug("cannot reload the deleted groups of stream {}: {}", stream, e.text());
+            var _ = query(stream, _ -> true); // frees the memory of the loaded groups
+        } catch (CommandRejectedException e) {
+            LOG.debug("cannot reload the deleted groups of stream {}: {}", stream, e.errorReply());
         }
         return exists;
     }
 
     /** Logs a warning if the entry that an {@code XADD} has repeated is pending. Does not block. */
-    public void onRepeatedAdd(StreamId stream, TrackedEntry entry) {
+    public void onDuplicateXadd(StreamId stream, TrackedEntry entry) {
         GroupCallBatcher known = queues.get(stream);
         if (RedisGroupStateStreams.canHaveGroups(stream)
                 && (known == null || !known.hasBacklog())) {
@@ -263,32 +263,32 @@ public final class StreamGroupManager implements AutoCloseable {
     /**
      * Runs a query against a stream's groups, including all committed changes. Blocks.
      *
-     * @throws RefusedException if the groups cannot be read now
+     * @throws CommandRejectedException if the groups cannot be read now
      */
-    public <T> T ask(StreamId stream, Question<T> question) {
+    public <T> T query(StreamId stream, Question<T> question) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         submit(
                 stream,
                 new GroupCall() {
                     @Override
-                    public void answer(CallBatch round) throws IOException {
-                        answer.complete(question.answer(round.groups()));
+                    public void reply(CallBatch round) throws IOException {
+                        answer.complete(question.evaluate(round.groups()));
                     }
 
                     @Override
                     public void fail(String error) {
-                        answer.completeExceptionally(new RefusedException(error));
+                        answer.completeExceptionally(new CommandRejectedException(error));
                     }
                 });
         try {
             return answer.join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof RefusedException rejection ? rejection : e;
+            throw e.getCause() instanceof CommandRejectedException rejection ? rejection : e;
         }
     }
 
     /** Returns true if the stream has had a group, up to a watermark. May block on disk I/O. */
-    public static boolean hasLog(
+    public static boolean hasRequestLog(
             StreamId stream, PartitionKey key, EventReader reader, long watermark)
             throws IOException {
         return RedisGroupStateStreams.canHaveGroups(stream)
@@ -299,7 +299,7 @@ public final class StreamGroupManager implements AutoCloseable {
      * Returns true if all groups in a request log are deleted as of its listed version; false if in
      * doubt. Loads no groups. May block on disk I/O.
      */
-    public boolean areAllDeleted(ListedStream log, EventReader reader) throws IOException {
+    public boolean areAllGroupsDeleted(ListedStream log, EventReader reader) throws IOException {
         return new DeletedGroupProbe(log, reader, memory.partBytes()).areAllDeleted();
     }
 
@@ -315,20 +315,20 @@ public final class StreamGroupManager implements AutoCloseable {
      * is remote.
      *
      * @throws IOException if the groups cannot be read now
-     * @throws RefusedException if the groups do not fit in memory
+     * @throws CommandRejectedException if the groups do not fit in memory
      */
-    public GroupTrimLimits unacknowledged(StreamId stream, PartitionKey key) throws IOException {
+    public GroupTrimLimits trimLimits(StreamId stream, PartitionKey key) throws IOException {
         try {
             int partitionId = node.partitioning().partitionOf(key);
             GroupStreamView.awaitLatest(node, partitionId);
-            return hasLog(stream, key, node.reader(), node.reader().watermark(partitionId))
-                    ? ask(stream, LoadedConsumerGroups::unacknowledged)
+            return hasRequestLog(stream, key, node.reader(), node.reader().watermark(partitionId))
+                    ? query(stream, LoadedConsumerGroups::unacknowledged)
                     : GroupTrimLimits.NOTHING;
-        } catch (RefusedException e) {
-            if (StateMemoryExceededException.isReply(e.text())) {
+        } catch (CommandRejectedException e) {
+            if (StateMemoryExceededException.isReply(e.errorReply())) {
                 throw e;
             }
-            throw new IOException(e.text(), e);
+            throw new IOException(e.errorReply(), e);
         }
     }
 
@@ -336,25 +336,25 @@ public final class StreamGroupManager implements AutoCloseable {
      * Returns the names of the groups that have not acknowledged an entry up to and including a
      * version. The caller must have caught up with the stream's partition. Blocks.
      *
-     * @throws RefusedException if the groups cannot be read now
+     * @throws CommandRejectedException if the groups cannot be read now
      */
-    public List<String> groupsNeeding(StreamId stream, PartitionKey key, long lastVersion)
-            throws IOException {
+    public List<String> groupsWithUnackedEntries(
+            StreamId stream, PartitionKey key, long lastVersion) throws IOException {
         long watermark = node.reader().watermark(node.partitioning().partitionOf(key));
-        return hasLog(stream, key, node.reader(), watermark)
-                ? ask(stream, groups -> groups.groupsNeeding(lastVersion))
+        return hasRequestLog(stream, key, node.reader(), watermark)
+                ? query(stream, groups -> groups.groupsNeeding(lastVersion))
                 : List.of();
     }
 
     /**
-     * Like {@link #unacknowledged}, but groups that do not fit in memory need the whole stream, so
-     * that a policy can continue with its other streams.
+     * Like {@link #trimLimits}, but groups that do not fit in memory need the whole stream, so that
+     * a policy can continue with its other streams.
      */
-    public GroupTrimLimits unacknowledgedOrAll(StreamId stream, PartitionKey key)
+    public GroupTrimLimits trimLimitsOrKeepAll(StreamId stream, PartitionKey key)
             throws IOException {
         try {
-            return unacknowledged(stream, key);
-        } catch (RefusedException _) {
+            return trimLimits(stream, key);
+        } catch (CommandRejectedException _) {
             return new GroupTrimLimits(/* first= */ 0, /* firstPending= */ 0);
         }
     }
@@ -364,12 +364,12 @@ public final class StreamGroupManager implements AutoCloseable {
      * would ever remove parked entries. Blocks. After a failure, the entries stay until they are
      * claimed.
      */
-    public void dropTrimmed(StreamId stream, PartitionKey key) {
+    public void dropTrimmedPendingEntries(StreamId stream, PartitionKey key) {
         try {
             long watermark = node.reader().watermark(node.partitioning().partitionOf(key));
             long count =
-                    hasLog(stream, key, node.reader(), watermark)
-                            ? ask(stream, LoadedConsumerGroups::dropTrimmed)
+                    hasRequestLog(stream, key, node.reader(), watermark)
+                            ? query(stream, LoadedConsumerGroups::dropTrimmed)
                             : 0;
             if (count > 0) {
                 LOG.info(
@@ -378,7 +378,7 @@ public final class StreamGroupManager implements AutoCloseable {
                         count,
                         stream);
             }
-        } catch (IOException | RefusedException e) {
+        } catch (IOException | CommandRejectedException e) {
             LOG.warn(
                     "cannot remove the trimmed entries of stream {} from the pending lists of its"
                             + " consumer groups: {}",
@@ -392,7 +392,7 @@ public final class StreamGroupManager implements AutoCloseable {
      * for at most half a second; a stream that takes longer reports its previous statistics. The
      * list omits evicted groups, and ends when it has used its share of the memory.
      */
-    public List<GroupStatus> loaded() {
+    public List<GroupStatus> recentlyUsedGroups() {
         Map<GroupCallBatcher, CompletableFuture<List<GroupStatus>>> asked = new HashMap<>();
         for (StreamId stream : queues.keySet()) {
             queues.computeIfPresent(

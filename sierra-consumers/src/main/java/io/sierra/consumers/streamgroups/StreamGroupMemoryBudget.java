@@ -106,7 +106,7 @@ final class StreamGroupMemoryBudget {
     }
 
     String tooManyBlocked() {
-        return budget.exhausted(
+        return budget.outOfMemoryError(
                 "consumers that wait on so many streams",
                 "block on fewer streams, or raise the limit");
     }

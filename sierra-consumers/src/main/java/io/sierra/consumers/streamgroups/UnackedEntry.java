@@ -25,7 +25,7 @@ public record UnackedEntry(
     }
 
     /** Returns true if the entry has no owner or has been idle long enough to be claimed. */
-    public boolean isDue(long nowMillis, long minIdleMillis) {
+    public boolean isClaimable(long nowMillis, long minIdleMillis) {
         return consumer == null || idleMillis(nowMillis) >= minIdleMillis;
     }
 

@@ -1,9 +1,9 @@
 package io.sierra.consumers.streamgroups;
 
 import io.sierra.protocol.reply.ErrorCode;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import java.io.IOException;
 
 /**
@@ -21,11 +21,11 @@ final class UnknownOutcomeErrorMapper {
     static <T> T afterAppend(Step<T> step) throws IOException {
         try {
             return step.run();
-        } catch (IOException | RefusedException e) {
+        } catch (IOException | CommandRejectedException e) {
             String error =
-                    e instanceof RefusedException rejection
-                            ? rejection.text()
-                            : ErrorReplies.of(ReadExceptionMapper.of(e));
+                    e instanceof CommandRejectedException rejection
+                            ? rejection.errorReply()
+                            : ErrorReplies.of(ReadExceptionMapper.toFailure(e));
             if (ErrorCode.isTemporary(error.substring(0, Math.max(0, error.indexOf(' '))))) {
                 throw outcomeUnknown("this node cannot read its outcome now");
             }
@@ -33,7 +33,7 @@ final class UnknownOutcomeErrorMapper {
         }
     }
 
-    static RefusedException outcomeUnknown(String reason) {
-        return new RefusedException("UNKNOWN the request is stored, but " + reason);
+    static CommandRejectedException outcomeUnknown(String reason) {
+        return new CommandRejectedException("UNKNOWN the request is stored, but " + reason);
     }
 }

@@ -70,7 +70,7 @@ final class CaughtUpCheck {
 
     /** A backlog or an unreadable partition can delay the check without stalling the subscriber. */
     private boolean hasExpired() {
-        return owner.nanoTime() - startedNanos > owner.connectivity().patience().toNanos();
+        return owner.nanoTime() - startedNanos > owner.connectivity().isolationTimeout().toNanos();
     }
 
     private void restart() {
@@ -82,7 +82,7 @@ final class CaughtUpCheck {
     private void backOff() {
         isBackingOff = true;
         var _ =
-                owner.signalAfter(
+                owner.schedule(
                         RETRY_NANOS,
                         () -> {
                             isBackingOff = false;

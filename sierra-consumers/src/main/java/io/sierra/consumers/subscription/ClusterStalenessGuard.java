@@ -27,43 +27,43 @@ final class ClusterStalenessGuard implements StalenessGuard {
 
     @Override
     public CompletableFuture<@Nullable Failure> readBarrier(int[] partitionIds) {
-        Failure cutOff = cutOffFailure();
+        Failure cutOff = isolationFailure();
         return cutOff == null
                 ? readBarrier.apply(partitionIds)
                 : CompletableFuture.completedFuture(cutOff);
     }
 
     @Override
-    public CompletableFuture<Void> firstContact() {
-        return owner.connectivity().firstContact();
+    public CompletableFuture<Void> initialConnectivity() {
+        return owner.connectivity().initialConnectivity();
     }
 
     @Override
-    public @Nullable Failure cutOffFailure() {
-        return owner.connectivity().isCutOff() ? new Failure.NoMajority() : null;
+    public @Nullable Failure isolationFailure() {
+        return owner.connectivity().isIsolated() ? new Failure.NoMajority() : null;
     }
 
     @Override
-    public void watch(Runnable onCutOff) {
-        listeners.add(onCutOff);
+    public void addIsolationListener(Runnable onIsolated) {
+        listeners.add(onIsolated);
         scheduleCheck();
     }
 
     @Override
-    public void unwatch(Runnable onCutOff) {
-        listeners.remove(onCutOff);
+    public void removeIsolationListener(Runnable onIsolated) {
+        listeners.remove(onIsolated);
     }
 
     private void scheduleCheck() {
         if (!listeners.isEmpty() && isCheckScheduled.compareAndSet(false, true)) {
-            var _ = owner.signalAfter(CHECK_INTERVAL_NANOS, this::check);
+            var _ = owner.schedule(CHECK_INTERVAL_NANOS, this::check);
         }
     }
 
     private void check() {
         isCheckScheduled.set(false);
         scheduleCheck();
-        if (owner.connectivity().isCutOff()) {
+        if (owner.connectivity().isIsolated()) {
             listeners.forEach(Runnable::run);
         }
     }

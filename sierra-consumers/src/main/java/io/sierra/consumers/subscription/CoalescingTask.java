@@ -53,7 +53,7 @@ abstract class CoalescingTask implements Runnable {
             return;
         }
         try {
-            ReaderPoolGuard.call(() -> {
+            ReaderPoolGuard.callWithoutColdStorage(() -> {
                 reading.resume();
                 return null;
             });

@@ -90,7 +90,8 @@ final class CursorLongPoll extends LongPoll {
             SubscriptionContext owner,
             Function<int[], Executor> threads) {
         super(mayWait, guard, owner, threads);
-        this.sources = new ReadyCursorQueue(sources, owner.tails(), new ArrivalListener());
+        this.sources =
+                new ReadyCursorQueue(sources, owner.watcherRegistry(), new ArrivalListener());
         this.round = this.sources.all();
         this.barrier = new ConsumerBarrier(guard);
         this.isCurrent = !barrier.isNeeded();
@@ -173,7 +174,7 @@ final class CursorLongPoll extends LongPoll {
         if (watched.source.isBeforeStart(event) || !filter.matches(event)) {
             return skip(watched, event, 1);
         }
-        if (searchAfterFilter != null && !searchAfterFilter.isIn(event)) {
+        if (searchAfterFilter != null && !searchAfterFilter.matches(event)) {
             return skip(watched, event, TextSearch.costOf(event));
         }
         if (!listener.onEvent(watched.index, event)) {
@@ -182,7 +183,7 @@ final class CursorLongPoll extends LongPoll {
         }
         watched.source.advancePast(event);
         found = true;
-        taken = listener.hasEnoughOf(watched.index) ? count : taken + 1;
+        taken = listener.isLimitReachedFor(watched.index) ? count : taken + 1;
         return taken < count;
     }
 
@@ -275,7 +276,7 @@ final class CursorLongPoll extends LongPoll {
 
     @Override
     void watch() {
-        owner.onWaiting(true);
+        owner.onWaitingChanged(true);
         listener.onWaiting();
         sources.watch();
     }
@@ -284,14 +285,14 @@ final class CursorLongPoll extends LongPoll {
     void release() {
         if (isWatching()) {
             sources.unwatch();
-            owner.onWaiting(false);
+            owner.onWaitingChanged(false);
         }
         owner.onPollEnded(sources.size());
     }
 
     @Override
     void onEnd() {
-        listener.onEnd(index -> sources.all().get(index).source.position());
+        listener.onComplete(index -> sources.all().get(index).source.position());
     }
 
     @Override
@@ -307,7 +308,7 @@ final class CursorLongPoll extends LongPoll {
     /** Resumes the poll when a source has new events or fails. */
     private final class ArrivalListener implements ReadyCursorQueue.Listener {
         @Override
-        public void onQueued() {
+        public void onCursorQueued() {
             resume.run();
         }
 

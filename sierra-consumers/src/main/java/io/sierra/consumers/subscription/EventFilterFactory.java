@@ -35,7 +35,7 @@ public final class EventFilterFactory {
     public static EventFilter of(List<byte[]> names, List<byte[]> prefixes) {
         EventFilter filter =
                 prefixes.isEmpty() ? EventFilter.ALL : new StreamPrefixFilter(prefixes);
-        return (names.isEmpty() ? filter : filter.and(new EventNameFilter(names)::contain))
+        return (names.isEmpty() ? filter : filter.and(new EventNameFilter(names)::matches))
                 .withQuery(IndexQuery.of(names, prefixes));
     }
 
@@ -54,10 +54,11 @@ public final class EventFilterFactory {
      * Excludes the {@code $pending-} streams of consumer groups and the {@code $deadline-} streams
      * from a subscription's filter, unless it selects them explicitly.
      */
-    public static EventFilter withoutPending(Command.Subscribe command, EventFilter filter) {
+    public static EventFilter excludeInternalStreams(
+            Command.Subscribe command, EventFilter filter) {
         byte[] prefix =
                 filter instanceof StreamGlobFilter glob
-                        ? glob.pattern.literalStart()
+                        ? glob.pattern.literalPrefix()
                         : command.options().streamPrefix();
         if (command instanceof Command.SubscribeStreams
                 || InternalStateStreams.hasPrefix(prefix, prefix.length)) {
@@ -96,7 +97,7 @@ public final class EventFilterFactory {
 
         StreamGlobFilter(GlobPattern pattern) {
             this.pattern = pattern;
-            this.query = IndexQuery.of(List.of(), List.of(pattern.literalStart()));
+            this.query = IndexQuery.of(List.of(), List.of(pattern.literalPrefix()));
         }
 
         @Override

@@ -62,7 +62,7 @@ public abstract sealed class LongPoll permits CursorLongPoll, MultiPartitionLong
     }
 
     /** Stops waiting, so that the poll completes with the available events, if any. */
-    public final void endWait() {
+    public final void stopWaiting() {
         mayWait = false;
         resume.run();
     }
@@ -112,7 +112,7 @@ public abstract sealed class LongPoll permits CursorLongPoll, MultiPartitionLong
     final void startWatching() {
         isWatching = true;
         watch();
-        guard.watch(resume);
+        guard.addIsolationListener(resume);
     }
 
     /** Ends the poll with a failure or, if that is null, with its result. */
@@ -124,7 +124,7 @@ public abstract sealed class LongPoll permits CursorLongPoll, MultiPartitionLong
 
     private void runOnce() {
         try {
-            Failure cutOff = guard.cutOffFailure();
+            Failure cutOff = guard.isolationFailure();
             if (cutOff != null) {
                 end(cutOff);
             } else if (!hasEnded()) {
@@ -147,7 +147,7 @@ public abstract sealed class LongPoll permits CursorLongPoll, MultiPartitionLong
             notification.run();
         } finally {
             if (isWatching) {
-                guard.unwatch(resume);
+                guard.removeIsolationListener(resume);
             }
             release();
         }

@@ -6,7 +6,7 @@ import java.util.function.IntToLongFunction;
 
 /**
  * Receives the events that a {@link LongPoll} finds. Calls come from one thread at a time; exactly
- * one of {@link #onEnd}, {@link #onFailure} and {@link #onCancelled} comes, and is the last.
+ * one of {@link #onComplete}, {@link #onFailure} and {@link #onCancelled} comes, and is the last.
  */
 public interface LongPollListener {
     /**
@@ -19,7 +19,7 @@ public interface LongPollListener {
     boolean onEvent(int index, EventView event);
 
     /** Called after each accepted event; returns true to skip to the next stream or partition. */
-    default boolean hasEnoughOf(int index) {
+    default boolean isLimitReachedFor(int index) {
         return false;
     }
 
@@ -29,7 +29,7 @@ public interface LongPollListener {
      * @param next maps the index of each stream or partition in the command to the version or
      *     sequence at which to continue; valid only during the call
      */
-    void onEnd(IntToLongFunction next);
+    void onComplete(IntToLongFunction next);
 
     /** Called at most once, when the poll has found no events and begins to wait. */
     default void onWaiting() {}

@@ -7,7 +7,7 @@ import java.io.IOException;
 /**
  * A blocking read over any number of partitions, such as a poll of the feed, that is attempted
  * again after each commit until it has a result. Calls come from one thread at a time. The last
- * call is exactly one of {@link #onEnd}, {@link #onFailure} and {@link #onCancelled}.
+ * call is exactly one of {@link #onComplete}, {@link #onFailure} and {@link #onCancelled}.
  */
 public interface MultiPartitionLongPoll {
     /** The outcome of an attempt, which determines when the next attempt starts. */
@@ -29,16 +29,16 @@ public interface MultiPartitionLongPoll {
      * @param mayWait false if the read must not wait for new events
      * @param resume causes another attempt; may be called later, on any thread
      */
-    Outcome attempt(NodeReader reader, boolean mayWait, Runnable resume) throws IOException;
+    Outcome tryRead(NodeReader reader, boolean mayWait, Runnable resume) throws IOException;
 
     /** Returns the approximate memory use while waiting. Thread-safe. */
-    long waitingBytes();
+    long heldBytesWhileWaiting();
 
     /** Called at most once, when the read begins to wait for events. */
     void onWaiting();
 
     /** Called after the attempt that returned {@link Outcome#DONE}. */
-    void onEnd();
+    void onComplete();
 
     void onFailure(Failure failure);
 

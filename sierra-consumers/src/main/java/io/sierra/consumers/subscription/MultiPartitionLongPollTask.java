@@ -36,7 +36,7 @@ final class MultiPartitionLongPollTask extends LongPoll {
 
     @Override
     public long heldBytes() {
-        return EventReadCursor.HELD_BYTES + read.waitingBytes();
+        return EventReadCursor.HELD_BYTES + read.heldBytesWhileWaiting();
     }
 
     @Override
@@ -47,12 +47,12 @@ final class MultiPartitionLongPollTask extends LongPoll {
     @Override
     void attempt() throws IOException {
         boolean mayWait = mayWait();
-        switch (read.attempt(owner.reader(), mayWait, resume)) {
+        switch (read.tryRead(owner.reader(), mayWait, resume)) {
             case DONE -> end(/* failure= */ null);
             case UNFINISHED -> resume.run();
             case RETRY_SOON -> {
                 cancelRetry();
-                retryTimer = owner.signalAfter(RETRY_NANOS, resume);
+                retryTimer = owner.schedule(RETRY_NANOS, resume);
             }
             case WAITING -> {
                 if (mayWait && !isWatching()) {
@@ -77,7 +77,7 @@ final class MultiPartitionLongPollTask extends LongPoll {
 
     @Override
     void onEnd() {
-        read.onEnd();
+        read.onComplete();
     }
 
     @Override

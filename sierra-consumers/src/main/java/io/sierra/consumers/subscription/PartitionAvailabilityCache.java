@@ -34,10 +34,10 @@ final class PartitionAvailabilityCache {
 
     private record Summary(
             long version,
-            List<Integer> heardNodes,
+            List<Integer> reachableNodes,
             long nanos,
             boolean areOnline,
-            boolean areLeadersHeard,
+            boolean areLeadersReachable,
             boolean areNear) {}
 
     /**
@@ -70,10 +70,10 @@ final class PartitionAvailabilityCache {
     /** Like {@link #areOnline}, and this node also hears a majority and all leaders. */
     boolean areAvailable(int count) {
         Summary summary = summaryFor(count);
-        return summary != null && summary.areOnline && summary.areLeadersHeard;
+        return summary != null && summary.areOnline && summary.areLeadersReachable;
     }
 
-    /** Returns true if all partitions were recently {@linkplain NodeReader#isNear near}. */
+    /** Returns true if all partitions were recently {@linkplain NodeReader#isLocal near}. */
     boolean areNear(int count) {
         Summary summary = summaryFor(count);
         return summary != null && summary.areNear;
@@ -85,22 +85,23 @@ final class PartitionAvailabilityCache {
             return null;
         }
         LeaderConnectivity leaders = connectivity.get();
-        List<Integer> heardNodes = leaders.heardNodes();
+        List<Integer> reachableNodes = leaders.reachableNodes();
         long now = nanoClock.getAsLong();
         Summary summary = last;
         if (summary == null
                 || summary.version != version
-                || !summary.heardNodes.equals(heardNodes)
+                || !summary.reachableNodes.equals(reachableNodes)
                 || now - summary.nanos >= MAX_AGE_NANOS) {
             // The version is read first, so a change during the checks outdates their result.
             summary =
                     new Summary(
                             version,
-                            heardNodes,
+                            reachableNodes,
                             now,
                             holdsForAll(isOnline),
-                            leaders.hearsMajority() && holdsForAll(leaders::hearsLeader),
-                            holdsForAll(reader::isNear));
+                            leaders.isMajorityReachable()
+                                    && holdsForAll(leaders::isLeaderReachable),
+                            holdsForAll(reader::isLocal));
             last = summary;
         }
         return summary;

@@ -107,7 +107,7 @@ final class PartitionEventNotifier implements EventVisitor {
 
     /** Notifies watchers; returns true if events remain. Remote reads run on another thread. */
     boolean announce() {
-        if (reader.isNear(partitionId)) {
+        if (reader.isLocal(partitionId)) {
             return announceNow();
         }
         remoteTask.signal();
@@ -119,7 +119,7 @@ final class PartitionEventNotifier implements EventVisitor {
         long watermark = reader.watermark(partitionId);
         if (watermark > announced) {
             announced = watermark;
-            watchers.forEach(EventWatcher::onArrival);
+            watchers.forEach(EventWatcher::onEventsAvailable);
         }
         if (streamWatchers.isEmpty()) {
             return false;
@@ -149,7 +149,7 @@ final class PartitionEventNotifier implements EventVisitor {
                     partitionId,
                     first,
                     e);
-            streamWatchers.values().forEach(set -> set.forEach(EventWatcher::onArrival));
+            streamWatchers.values().forEach(set -> set.forEach(EventWatcher::onEventsAvailable));
             position = watermark;
             return false;
         }
@@ -159,7 +159,7 @@ final class PartitionEventNotifier implements EventVisitor {
     public boolean onEvent(EventView event) {
         Set<EventWatcher> waiting = streamWatchers.get(probe.set(event));
         if (waiting != null) {
-            waiting.forEach(watcher -> watcher.onArrival(event));
+            waiting.forEach(watcher -> watcher.onNewEvent(event));
         }
         position = event.partitionSequence() + 1;
         return ++examined < SLICE_EVENTS;

@@ -100,7 +100,7 @@ final class PartitionReadCursor extends EventReadCursor {
 
     @Override
     long end(EventReader reader, long watermark) throws IOException {
-        return reader.jumps(partitionId()).skipBackward(watermark);
+        return reader.sequenceJumps(partitionId()).skipBackward(watermark);
     }
 
     @Override

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 final class ReadyCursorQueue {
     /** The consumer of the sources. Called on any thread; must not block. */
     interface Listener {
-        void onQueued();
+        void onCursorQueued();
 
         /** Offers an event that another thread has read; returns false if it was not consumed. */
-        default boolean take(EventReadCursor source, EventView event) {
+        default boolean offer(EventReadCursor source, EventView event) {
             return false;
         }
 
@@ -120,16 +120,16 @@ final class ReadyCursorQueue {
         }
 
         @Override
-        public void onArrival() {
+        public void onEventsAvailable() {
             if (queue(this)) {
-                listener.onQueued();
+                listener.onCursorQueued();
             }
         }
 
         @Override
-        public void onArrival(EventView event) {
-            if (!listener.take(source, event)) {
-                onArrival();
+        public void onNewEvent(EventView event) {
+            if (!listener.offer(source, event)) {
+                onEventsAvailable();
             }
         }
 

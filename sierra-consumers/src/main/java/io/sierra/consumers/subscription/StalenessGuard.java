@@ -20,33 +20,36 @@ public interface StalenessGuard {
                 }
 
                 @Override
-                public CompletableFuture<Void> firstContact() {
-                    return LeaderConnectivity.ALONE.firstContact();
+                public CompletableFuture<Void> initialConnectivity() {
+                    return LeaderConnectivity.ALONE.initialConnectivity();
                 }
 
                 @Override
-                public @Nullable Failure cutOffFailure() {
+                public @Nullable Failure isolationFailure() {
                     return null;
                 }
 
                 @Override
-                public void watch(Runnable onCutOff) {}
+                public void addIsolationListener(Runnable onIsolated) {}
 
                 @Override
-                public void unwatch(Runnable onCutOff) {}
+                public void removeIsolationListener(Runnable onIsolated) {}
             };
 
     /** Like {@code Node.readBarrier}, but fails at once if the node is cut off. */
     CompletableFuture<@Nullable Failure> readBarrier(int[] partitionIds);
 
-    /** See {@link LeaderConnectivity#firstContact}. No consumer may start before it completes. */
-    CompletableFuture<Void> firstContact();
+    /**
+     * See {@link LeaderConnectivity#initialConnectivity}. No consumer may start before it
+     * completes.
+     */
+    CompletableFuture<Void> initialConnectivity();
 
     /** Returns the failure for consumers while the node is cut off, and null otherwise. */
-    @Nullable Failure cutOffFailure();
+    @Nullable Failure isolationFailure();
 
     /** Adds a listener, which is called repeatedly while the node is cut off and must not block. */
-    void watch(Runnable onCutOff);
+    void addIsolationListener(Runnable onIsolated);
 
-    void unwatch(Runnable onCutOff);
+    void removeIsolationListener(Runnable onIsolated);
 }

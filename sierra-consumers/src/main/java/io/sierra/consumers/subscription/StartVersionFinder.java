@@ -12,11 +12,11 @@ import java.io.IOException;
  * may block on the disk.
  */
 public interface StartVersionFinder {
-    /** Result of {@link #goOn} if the search needs another step. */
+    /** Result of {@link #continueSearch} if the search needs another step. */
     long UNFINISHED = -1;
 
     /** Searches one bounded step below the poll's watermark; returns a version or UNFINISHED. */
-    long goOn(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+    long continueSearch(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException;
 
     /** Returns true if the finished search saw that no event follows it, which saves a read. */

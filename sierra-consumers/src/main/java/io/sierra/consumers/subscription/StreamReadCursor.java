@@ -76,7 +76,8 @@ final class StreamReadCursor extends EventReadCursor {
     @Override
     boolean begin(EventReader reader) throws IOException {
         if (next == UNKNOWN && customSearch != null) {
-            long found = customSearch.goOn(reader, streamId, partitionKey, pinnedWatermark);
+            long found =
+                    customSearch.continueSearch(reader, streamId, partitionKey, pinnedWatermark);
             if (found == StartVersionFinder.UNFINISHED) {
                 return false;
             }

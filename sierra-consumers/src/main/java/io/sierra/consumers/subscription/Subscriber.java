@@ -22,7 +22,7 @@ public interface Subscriber {
      * Returns true to accept another event within the window. May return false only while an event
      * is unacknowledged, because the next acknowledgement is what resumes delivery.
      */
-    default boolean hasRoomInWindow() {
+    default boolean hasWindowCapacity() {
         return true;
     }
 
@@ -50,7 +50,7 @@ public interface Subscriber {
      * Returns true if an unreadable partition should be retried while the other partitions
      * continue, instead of ending the subscription. Requires explicit start positions.
      */
-    default boolean outlivesFailedPartitions() {
+    default boolean toleratesPartitionFailures() {
         return false;
     }
 

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If no replica of a remote partition responds, the subscription retries that partition and
  * continues with the rest. It treats a corrupt or offline partition the same way if the subscriber
- * {@linkplain Subscriber#outlivesFailedPartitions requests it}.
+ * {@linkplain Subscriber#toleratesPartitionFailures requests it}.
  *
  * <p>Events never wait for a read barrier, but the report that it has caught up does. It ends if
  * its node is cut off. See {@link StalenessGuard}.
@@ -102,12 +102,12 @@ public final class Subscription implements SubscriptionController {
             Function<int[], Executor> threads) {
         this.id = id;
         this.reader = owner.reader().withoutRetries();
-        this.tails = owner.tails();
+        this.tails = owner.watcherRegistry();
         this.owner = owner;
         this.filter = settings.filter();
         this.guard = settings.guard();
         this.subscriber = subscriber;
-        this.outlivesFailures = subscriber.outlivesFailedPartitions();
+        this.outlivesFailures = subscriber.toleratesPartitionFailures();
         this.window = new DeliveryWindow(settings.window());
         this.pump = new DeliveryPump(threads, settings, new SubscriptionPositionsView(sources));
         this.sources = new ReadyCursorQueue(sources, tails, pump);
@@ -121,9 +121,9 @@ public final class Subscription implements SubscriptionController {
     @Override
     public void start() {
         watch(sources);
-        guard.watch(resume);
+        guard.addIsolationListener(resume);
         if (ended.get()) {
-            guard.unwatch(resume);
+            guard.removeIsolationListener(resume);
         }
         started = true;
         pump.signal();
@@ -166,7 +166,7 @@ public final class Subscription implements SubscriptionController {
         pump.restart(new SubscriptionPositionsView(partitions));
         sources.unwatch();
         sources = new ReadyCursorQueue(partitions, tails, pump);
-        owner.onChanged(this);
+        owner.onSourcesChanged(this);
         watch(sources);
     }
 
@@ -191,7 +191,7 @@ public final class Subscription implements SubscriptionController {
         if (ended.compareAndSet(false, true)) {
             owner.onEnded(this);
             sources.unwatch();
-            guard.unwatch(resume);
+            guard.removeIsolationListener(resume);
             pump.cancelTimer();
         }
     }
@@ -213,7 +213,7 @@ public final class Subscription implements SubscriptionController {
     }
 
     /** Returns why the last read of a partition failed, or null. Thread-safe. */
-    public @Nullable String readProblemOf(int partitionId) {
+    public @Nullable String lastReadError(int partitionId) {
         return readProblems.get(partitionId);
     }
 
@@ -283,19 +283,19 @@ public final class Subscription implements SubscriptionController {
             this.heartbeat =
                     new HeartbeatTimer(
                             TimeUnit.MILLISECONDS.toNanos(settings.heartbeatMillis()),
-                            owner.connectivity().patience().toNanos(),
+                            owner.connectivity().isolationTimeout().toNanos(),
                             owner::nanoTime);
         }
 
         @Override
-        public void onQueued() {
+        public void onCursorQueued() {
             signal();
         }
 
         @Override
         public void onFailure(Entry entry, Failure reason) {
             if (outlivesFailures) {
-                entry.onArrival(); // the next run marks it unreadable
+                entry.onEventsAvailable(); // the next run marks it unreadable
             } else {
                 fail(reason);
             }
@@ -306,7 +306,7 @@ public final class Subscription implements SubscriptionController {
             if (ended.get() || !started) {
                 return;
             }
-            Failure cutOff = guard.cutOffFailure();
+            Failure cutOff = guard.isolationFailure();
             try {
                 if (cutOff != null) {
                     fail(cutOff); // even old events may have been erased
@@ -355,7 +355,7 @@ public final class Subscription implements SubscriptionController {
 
         /** Tries to deliver an event that another thread read; returns true on success. */
         @Override
-        public boolean take(EventReadCursor source, EventView event) {
+        public boolean offer(EventReadCursor source, EventView event) {
             if (!tryEnter()) {
                 return false;
             }
@@ -405,7 +405,7 @@ public final class Subscription implements SubscriptionController {
             boolean canContinue = true;
             while (canContinue
                     && budget > 0
-                    && !skips.isSpent()
+                    && !skips.isExhausted()
                     && failure.get() == null
                     && tasks.isEmpty()) {
                 canContinue = step();
@@ -496,7 +496,7 @@ public final class Subscription implements SubscriptionController {
             if (isRetryDue) {
                 isRetryDue = false;
                 var _ =
-                        owner.signalAfter(
+                        owner.schedule(
                                 RETRY_NANOS,
                                 () -> {
                                     isRetryDue = true;
@@ -581,7 +581,7 @@ public final class Subscription implements SubscriptionController {
             budget--;
             boolean wanted = filter.matches(event);
             windowClosed =
-                    wanted && !(window.isOpenFor(nextCursor) && subscriber.hasRoomInWindow());
+                    wanted && !(window.isOpenFor(nextCursor) && subscriber.hasWindowCapacity());
             if (windowClosed) {
                 return false;
             }
@@ -606,7 +606,7 @@ public final class Subscription implements SubscriptionController {
             if (!heartbeat.needsTimer()) {
                 return;
             }
-            int unheard = firstUnheard();
+            int unheard = firstUnreachablePartition();
             boolean isIsolated = unheard != LeaderConnectivity.COMPLETE;
             if (heartbeat.isDue()) {
                 if (!isIsolated && resolvedSources == sources.size() && subscriber.isReady()) {
@@ -618,17 +618,17 @@ public final class Subscription implements SubscriptionController {
             if (heartbeat.hasTimedOut(isIsolated) && isAllSent) {
                 fail(new Failure.NoLeader(unheard));
             }
-            timer = owner.signalAfter(heartbeat.nextCheckNanos(), this::onTimer);
+            timer = owner.schedule(heartbeat.nextCheckNanos(), this::onTimer);
             if (ended.get()) {
                 cancelTimer();
             }
         }
 
-        private int firstUnheard() {
+        private int firstUnreachablePartition() {
             LeaderConnectivity connectivity = owner.connectivity();
-            return outlivesFailures && connectivity.hearsMajority()
+            return outlivesFailures && connectivity.isMajorityReachable()
                     ? LeaderConnectivity.COMPLETE
-                    : connectivity.firstUnheard(sources.partitionIds());
+                    : connectivity.firstUnreachablePartition(sources.partitionIds());
         }
 
         /** Cancels the timer, which would otherwise keep an ended subscription in memory. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 interface SubscriptionContext {
     NodeReader reader();
 
-    WatcherRegistry tails();
+    WatcherRegistry watcherRegistry();
 
     /** Returns the executor for reads that may block on cold storage. */
     Executor archiveThreads();
@@ -27,15 +27,15 @@ interface SubscriptionContext {
     boolean isLoading(int partitionId);
 
     /** Called when a subscription, which may have ended meanwhile, has changed its sources. */
-    void onChanged(Subscription subscription);
+    void onSourcesChanged(Subscription subscription);
 
     void onEnded(Subscription subscription);
 
     void onPollEnded(int sourceCount);
 
     /** Called when a poll starts or stops waiting for events. */
-    void onWaiting(boolean waits);
+    void onWaitingChanged(boolean waits);
 
     /** Schedules a non-blocking task; returns its future, or null after shutdown. */
-    @Nullable Future<?> signalAfter(long nanos, Runnable task);
+    @Nullable Future<?> schedule(long nanos, Runnable task);
 }

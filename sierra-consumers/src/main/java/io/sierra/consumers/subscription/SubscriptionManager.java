@@ -116,7 +116,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
                         partitioning.partitionCount(),
                         reader,
                         id -> publisher.offlineReason(id) == null,
-                        publisher::connectivity,
+                        publisher::leaderConnectivity,
                         publisher::availabilityVersion,
                         owner::nanoTime);
         this.clusterGuard = new ClusterStalenessGuard(owner, readBarrier);
@@ -153,9 +153,9 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
     /** Selects the executor for these partitions, so that remote reads do not block local reads. */
     private Executor threadsFor(int[] partitionIds) {
         boolean isNear =
-                reader.nearby().equals(reader)
+                reader.localOnly().equals(reader)
                         || availability.areNear(partitionIds.length)
-                        || IntStream.of(partitionIds).allMatch(reader::isNear);
+                        || IntStream.of(partitionIds).allMatch(reader::isLocal);
         return isNear ? threads : remoteReadThreads;
     }
 
@@ -177,24 +177,24 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
     }
 
     /** Returns the guard for consumers whose node may lag behind other nodes. */
-    public StalenessGuard clusterGuard() {
+    public StalenessGuard stalenessGuard() {
         return clusterGuard;
     }
 
     @Override
-    public void onBatch(int bucketId) {
+    public void onBatchCommitted(int bucketId) {
         tails.onBatch(bucketId);
         commits.onBatch();
     }
 
     @Override
-    public void onLoaded(int bucketId) {
-        onBatch(bucketId);
+    public void onBucketLoaded(int bucketId) {
+        onBatchCommitted(bucketId);
         open.keySet().forEach(Subscription::resume);
     }
 
     /** Returns why a subscription must be rejected, or null. Loading partitions only delay it. */
-    public @Nullable Failure problemWith(Subscribe command) {
+    public @Nullable Failure validate(Subscribe command) {
         int count = 0;
         for (int partitionId : partitionsOf(command)) {
             Failure failure = owner.offlineReason(partitionId);
@@ -203,11 +203,11 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
             }
             count++;
         }
-        return problemWithCount(count);
+        return checkSourceLimit(count);
     }
 
     /** Returns why a poll is rejected, or null. An offline partition fails only a waiting poll. */
-    public @Nullable Failure problemWith(Poll command) {
+    public @Nullable Failure validate(Poll command) {
         int[] partitionIds = command.partitionsIn(partitioning).toArray();
         for (int partitionId : partitionIds) {
             if (!partitioning.hasPartition(partitionId)) {
@@ -218,36 +218,36 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
                 return unknown; // without its end, the partition would look empty
             }
         }
-        return problemWithCount(partitionIds.length);
+        return checkSourceLimit(partitionIds.length);
     }
 
     /**
-     * Returns true if no partition has a {@linkplain #problemOf problem} or an unknown leader.
-     * Otherwise, a consumer must check its {@code count} partitions one by one.
+     * Returns true if no partition has a {@linkplain #partitionFailure problem} or an unknown
+     * leader. Otherwise, a consumer must check its {@code count} partitions one by one.
      */
     public boolean areAllAvailable(int count) {
         return availability.areAvailable(count);
     }
 
     /** Returns why this node currently receives no events of a partition, or null if it does. */
-    public @Nullable Failure problemOf(int partitionId) {
+    public @Nullable Failure partitionFailure(int partitionId) {
         Failure failure = publisher.offlineReason(partitionId);
-        boolean isHeard =
-                publisher.connectivity().firstUnheard(new int[] {partitionId})
+        boolean isReachable =
+                publisher.leaderConnectivity().firstUnreachablePartition(new int[] {partitionId})
                         == LeaderConnectivity.COMPLETE;
-        return failure != null || isHeard ? failure : new Failure.NoLeader(partitionId);
+        return failure != null || isReachable ? failure : new Failure.NoLeader(partitionId);
     }
 
     /** Returns a failure if {@code count} more sources would exceed the limit; otherwise null. */
-    public @Nullable Failure problemWithCount(int count) {
+    public @Nullable Failure checkSourceLimit(int count) {
         return sources.get() + count > MAX_SOURCES
                 ? new Failure.TooManySubscriptions(MAX_SOURCES)
                 : null;
     }
 
     /**
-     * Creates a subscription that has passed {@link #problemWith}. LATEST is pinned now, and
-     * delivery begins with {@link Subscription#start}.
+     * Creates a subscription that has passed {@link #validate}. LATEST is pinned now, and delivery
+     * begins with {@link Subscription#start}.
      */
     public Subscription open(
             Subscribe command, EventFilter filter, StalenessGuard guard, Subscriber subscriber) {
@@ -277,7 +277,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
     }
 
     /**
-     * Creates a poll that has passed {@link #problemWith(Poll)}. LATEST is pinned now, and reading
+     * Creates a poll that has passed {@link #validate(Poll)}. LATEST is pinned now, and reading
      * begins with {@link LongPoll#start}. The caller is responsible for the timeout.
      */
     public LongPoll open(Poll command, StalenessGuard guard, LongPollListener listener) {
@@ -353,7 +353,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
     }
 
     /** Resolves the start sequences of a partition subscription, indexed by partition id. */
-    public long[] startsOf(SubscribePartitions command) throws IOException {
+    public long[] resolveStartSequences(SubscribePartitions command) throws IOException {
         long[] starts = new long[partitioning.partitionCount()];
         for (EventReadCursor source : sourcesOf(command)) {
             boolean hasBegun = false;
@@ -366,10 +366,10 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
     }
 
     /** Returns the partitions that a command reads from LATEST; some may not exist. */
-    public IntStream latestOf(Command command) {
+    public IntStream partitionsReadFromLatest(Command command) {
         return switch (command) {
-            case SubscribeStreams streams -> latestOf(streams.streams());
-            case ReadStreams read -> latestOf(read.streams());
+            case SubscribeStreams streams -> partitionsReadFromLatest(streams.streams());
+            case ReadStreams read -> partitionsReadFromLatest(read.streams());
             case SubscribePartitions partitions ->
                     IntStream.of(partitionsOf(partitions))
                             .filter(id ->
@@ -383,7 +383,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
         };
     }
 
-    private IntStream latestOf(List<StreamStart> streams) {
+    private IntStream partitionsReadFromLatest(List<StreamStart> streams) {
         return streams.stream()
                 .filter(stream -> stream.start() instanceof Start.Latest)
                 .mapToInt(stream -> partitioning.partitionOf(stream.partitionKey()));
@@ -498,13 +498,13 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
         }
 
         @Override
-        public WatcherRegistry tails() {
+        public WatcherRegistry watcherRegistry() {
             return tails;
         }
 
         @Override
         public LeaderConnectivity connectivity() {
-            return publisher.connectivity();
+            return publisher.leaderConnectivity();
         }
 
         @Override
@@ -524,7 +524,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
         }
 
         @Override
-        public void onChanged(Subscription subscription) {
+        public void onSourcesChanged(Subscription subscription) {
             int count = subscription.sourceCount();
             Integer before = open.replace(subscription, count);
             if (before != null) {
@@ -543,12 +543,12 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
         }
 
         @Override
-        public void onWaiting(boolean waits) {
+        public void onWaitingChanged(boolean waits) {
             waitingPolls.addAndGet(waits ? 1 : -1);
         }
 
         @Override
-        public @Nullable Future<?> signalAfter(long nanos, Runnable task) {
+        public @Nullable Future<?> schedule(long nanos, Runnable task) {
             try {
                 return timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException _) {

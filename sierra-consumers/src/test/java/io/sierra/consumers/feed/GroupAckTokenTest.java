@@ -54,9 +54,9 @@ final class GroupAckTokenTest {
                         new GroupPartitionState(0, null),
                         new GroupPartitionState(0, null, laterEpoch));
 
-        assertThat(token.positionsIn(new ConsumerGroup(all, 3, List.of(), shares)))
+        assertThat(token.validCheckpoints(new ConsumerGroup(all, 3, List.of(), shares)))
                 .isEqualTo(Map.of(0, 5L));
-        assertThat(token.positionsIn(new ConsumerGroup(all, 4, List.of(), shares))).isEmpty();
+        assertThat(token.validCheckpoints(new ConsumerGroup(all, 4, List.of(), shares))).isEmpty();
     }
 
     /** A search through all streams would first reach the decoy, which has the same ticket. */
@@ -65,17 +65,17 @@ final class GroupAckTokenTest {
     void progress_isSoughtAmongTheDueStreamsFirst(State state) {
         FailedStream due = stream("s", state, /* dueMillis= */ 0);
         FailedStream decoy = stream("\0s", State.DELAYED, NOW_MILLIS + 1);
-        assertThat(FailedStream.ticketOf(decoy.id(), decoy.epoch()))
-                .isEqualTo(FailedStream.ticketOf(due.id(), due.epoch()));
+        assertThat(FailedStream.failureHash(decoy.id(), decoy.epoch()))
+                .isEqualTo(FailedStream.failureHash(due.id(), due.epoch()));
 
-        assertProgressIsFound(due, FailedStreams.NONE.with(decoy).with(due));
+        assertProgressIsFound(due, FailedStreams.NONE.withStream(decoy).withStream(due));
     }
 
     @Test
     void progress_ofAStreamThatIsNotDue_isStillFound() {
         FailedStream delayed = stream("s", State.DELAYED, NOW_MILLIS + 1);
 
-        assertProgressIsFound(delayed, FailedStreams.NONE.with(delayed));
+        assertProgressIsFound(delayed, FailedStreams.NONE.withStream(delayed));
     }
 
     /** Uses the epoch in which leading NUL characters do not change a ticket. */
@@ -87,9 +87,9 @@ final class GroupAckTokenTest {
         StreamRetryProgress progress = StreamRetryProgress.of(0, stream, 1, 1);
         var cursors = List.of(GroupAckToken.StreamCursor.of(progress));
         var ack = new GroupAckToken(0, token.member(), 0, 0, 0, List.of(), cursors, token.pace());
-        var partitions = List.of(new GroupPartitionState(1, null).with(failed));
+        var partitions = List.of(new GroupPartitionState(1, null).withFailures(failed));
         var group = new ConsumerGroup(GroupFilter.ALL, 0, List.of(), partitions);
 
-        assertThat(ack.progressIn(group, NOW_MILLIS)).containsExactly(progress);
+        assertThat(ack.retryProgress(group, NOW_MILLIS)).containsExactly(progress);
     }
 }

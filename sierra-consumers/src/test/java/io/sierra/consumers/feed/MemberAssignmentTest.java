@@ -28,21 +28,21 @@ final class MemberAssignmentTest {
         MemberAssignment assignment =
                 new MemberAssignment(
                         new UUID(0, 0),
-                        tracker.snapshot(),
+                        tracker.currentState(),
                         /* cursor= */ 1,
                         /* isBalanced= */ false,
                         /* startsAfterExpired= */ false,
-                        tracker.retryOffer(),
+                        tracker.retryQuota(),
                         /* isRetryTurn= */ false);
         FeedPage empty =
                 new FeedPage(
                         List.of(),
-                        assignment.start(2),
+                        assignment.startToken(2),
                         /* isCaughtUp= */ false,
                         /* skipsExpired= */ false);
 
         GroupAckToken token =
-                assignment.tokenOf(
+                assignment.ackTokenOf(
                         empty, RetryReader.Batch.EMPTY, /* scope= */ 0, /* incarnation= */ 1);
 
         assertThat(assignment.partitionIds()).containsExactly(0);

@@ -21,13 +21,13 @@ final class PartitionReadFailuresTest {
                     throw failure;
                 };
 
-        problems.isolate(failure, List.of(0), slowProbe);
-        problems.isolate(failure, List.of(1), slowProbe);
-        assertThat(problems.recent(0)).isNotNull();
-        assertThat(problems.recent(1)).isNotNull();
+        problems.findFailedPartitions(failure, List.of(0), slowProbe);
+        problems.findFailedPartitions(failure, List.of(1), slowProbe);
+        assertThat(problems.recentFailureOf(0)).isNotNull();
+        assertThat(problems.recentFailureOf(1)).isNotNull();
 
         nowNanos += TimeUnit.SECONDS.toNanos(1);
-        assertThat(problems.recent(0)).isNull();
-        assertThat(problems.recent(1)).isNull();
+        assertThat(problems.recentFailureOf(0)).isNull();
+        assertThat(problems.recentFailureOf(1)).isNull();
     }
 }

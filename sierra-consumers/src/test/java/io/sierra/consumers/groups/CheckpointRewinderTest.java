@@ -60,7 +60,7 @@ final class CheckpointRewinderTest {
     }
 
     private void rewind(PendingRewind cut) throws IOException {
-        cut.withFinished(Set.of(), node.directory());
+        cut.markPartitionsFinished(Set.of(), node.directory());
         try (CheckpointRewinder rewinder = new CheckpointRewinder(node, ConsumerClock.SYSTEM)) {
             rewinder.start();
             rewinder.await(Duration.ofMinutes(1));
@@ -74,8 +74,8 @@ final class CheckpointRewinderTest {
                 new GroupStateStream(node, GROUP, new GroupCache(), ConsumerClock.SYSTEM);
         PartitionFailures parked =
                 PartitionFailures.NONE
-                        .parking(new UnacknowledgedEvents.Event(0, 79, "kept", 0), 1)
-                        .parking(new UnacknowledgedEvents.Event(0, 80, "lost", 0), 1);
+                        .park(new UnacknowledgedEvents.Event(0, 79, "kept", 0), 1)
+                        .park(new UnacknowledgedEvents.Event(0, 80, "lost", 0), 1);
         stream.createOrChange(_ ->
                 new ConsumerGroup(
                         GroupFilter.ALL,
@@ -94,11 +94,11 @@ final class CheckpointRewinderTest {
         assertThat(group.partitions())
                 .extracting(GroupPartitionState::next)
                 .containsExactly(80L, 7L);
-        assertThat(group.partitions().getFirst().failed().all())
+        assertThat(group.partitions().getFirst().failedStreams().all())
                 .extracting(FailedStream::id)
                 .containsExactly("kept");
 
-        stream.change(known -> known.moved(new PartitionAck(0, 90, 0)));
+        stream.change(known -> known.advanceCheckpoints(new PartitionAck(0, 90, 0)));
         rewind(cut); // as after a crash before the cut was deleted
         stream.refresh();
         assertThat(Objects.requireNonNull(stream.group()).partitions().getFirst().next())
@@ -117,7 +117,7 @@ parked.0.79=a
 parked.0.80=b
 """;
         PartitionKey key = PROCESSOR.defaultPartitionKey();
-        BlockingAppend.to(
+        BlockingAppend.append(
                 node,
                 new Command.Append(
                         key, NewEvent.of(PROCESSOR.toString(), "ProcessorChanged", before)));
@@ -125,7 +125,7 @@ parked.0.80=b
         rewind(new PendingRewind(1, Map.of(0, 80L), Set.of()));
 
         byte[] after =
-                FirstEventReader.inStream(
+                FirstEventReader.readFromStream(
                                 node.reader(),
                                 PROCESSOR,
                                 key,
@@ -169,7 +169,7 @@ parked.0.80=b
         stream.refresh();
         assertThat(Objects.requireNonNull(stream.group()).partitions().getFirst().next())
                 .isEqualTo(70);
-        stream.change(known -> known.moved(new PartitionAck(0, 90, 0)));
+        stream.change(known -> known.advanceCheckpoints(new PartitionAck(0, 90, 0)));
 
         for (PendingRewind cut : cuts) {
             rewind(cut);

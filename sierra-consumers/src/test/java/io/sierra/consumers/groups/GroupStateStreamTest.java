@@ -69,7 +69,7 @@ final class GroupStateStreamTest {
     }
 
     private ConsumerGroup withFailures(ConsumerGroup group, int first, int count) {
-        FailedStreams streams = group.partitions().getFirst().failed();
+        FailedStreams streams = group.partitions().getFirst().failedStreams();
         for (int i = first; i < first + count; i++) {
             var attempts =
                     new FailedStream.Attempts(
@@ -81,7 +81,7 @@ final class GroupStateStreamTest {
                                     ? null
                                     : new FailedStream.Reason(i, random.nextInt(2)));
             streams =
-                    streams.with(
+                    streams.withStream(
                             new FailedStream(
                                     "客户\"" + i,
                                     3,
@@ -92,7 +92,7 @@ final class GroupStateStreamTest {
                                     random.nextInt(2),
                                     attempts));
         }
-        return group.withPartitions(List.of(group.partitions().getFirst().with(streams)));
+        return group.withPartitions(List.of(group.partitions().getFirst().withFailures(streams)));
     }
 
     private void fail(int first, int count) throws Exception {
@@ -105,7 +105,7 @@ final class GroupStateStreamTest {
         writer.delete();
         NewTombstone trim =
                 Objects.requireNonNull(
-                        ExpiryTombstoneFactory.trim(
+                        ExpiryTombstoneFactory.createTrim(
                                 node.reader(),
                                 /* partitionId= */ 0,
                                 ID,
@@ -114,7 +114,7 @@ final class GroupStateStreamTest {
                                 writer.nextVersion(),
                                 /* id= */ null,
                                 /* user= */ null));
-        var _ = BlockingAppend.to(node, new Command.Append(trim.partitionKey(), trim.event()));
+        var _ = BlockingAppend.append(node, new Command.Append(trim.partitionKey(), trim.event()));
 
         lagging.refresh();
 
@@ -122,7 +122,7 @@ final class GroupStateStreamTest {
     }
 
     private byte[] payloadAt(long version) throws IOException {
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                         node.reader(),
                         ID,
                         ID.defaultPartitionKey(),
@@ -135,7 +135,7 @@ final class GroupStateStreamTest {
     private void lose(long first, long last) throws IOException {
         NewTombstone order =
                 Objects.requireNonNull(
-                        NewTombstone.includingTrimmed(
+                        NewTombstone.createErasureIncludingTrimmed(
                                 node.reader(),
                                 0,
                                 ID,
@@ -145,7 +145,9 @@ final class GroupStateStreamTest {
                                 last,
                                 null,
                                 null));
-        assertThat(BlockingAppend.to(node, new Command.Append(order.partitionKey(), order.event())))
+        assertThat(
+                        BlockingAppend.append(
+                                node, new Command.Append(order.partitionKey(), order.event())))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
@@ -165,13 +167,13 @@ final class GroupStateStreamTest {
                                         new MemberState(
                                                 new UUID(0, random.nextLong()), "größe", 0, 0),
                                         ALL);
-                        case 1 -> group.without(_ -> random.nextBoolean());
+                        case 1 -> group.removeMembers(_ -> random.nextBoolean());
                         case 2 ->
-                                group.withEach(share ->
-                                        share.with(
-                                                share.failed()
-                                                        .changing(
-                                                                share.failed().all(),
+                                group.mapPartitions(share ->
+                                        share.withFailures(
+                                                share.failedStreams()
+                                                        .mapStreams(
+                                                                share.failedStreams().all(),
                                                                 each ->
                                                                         random.nextInt(9) == 0
                                                                                 ? each
@@ -214,7 +216,7 @@ final class GroupStateStreamTest {
         }
         lose(3, 3);
 
-        assertThat(groupOf(otherNode()).failedCount()).isEqualTo(2);
+        assertThat(groupOf(otherNode()).failedStreamCount()).isEqualTo(2);
         assertThat(groupOf(otherNode()).generation()).isOne();
     }
 
@@ -227,10 +229,10 @@ final class GroupStateStreamTest {
         try (GroupManager groups = new GroupManager(node)) {
             assertThatThrownBy(() ->
                             groups.admin()
-                                    .limitDeliveries("g", 2, GroupManager.DEFAULT_BACKOFF_MILLIS))
+                                    .setRetryPolicy("g", 2, GroupManager.DEFAULT_BACKOFF_MILLIS))
                     .hasMessageContaining("are lost");
             groups.admin().delete("g");
-            groups.admin().limitDeliveries("g", 2, GroupManager.DEFAULT_BACKOFF_MILLIS);
+            groups.admin().setRetryPolicy("g", 2, GroupManager.DEFAULT_BACKOFF_MILLIS);
         }
     }
 
@@ -252,7 +254,7 @@ final class GroupStateStreamTest {
         });
 
         fail(9_000, 1);
-        assertThat(groupOf(otherNode()).failedCount()).isEqualTo(2_002);
+        assertThat(groupOf(otherNode()).failedStreamCount()).isEqualTo(2_002);
     }
 
     @Test
@@ -262,7 +264,7 @@ final class GroupStateStreamTest {
         ConsumerGroup large = withFailures(groupOf(writer), 0, 500);
         assertThat(memory.isFull(large)).isFalse();
 
-        budget.add(budget.limitBytes());
+        budget.forceReserve(budget.limitBytes());
 
         assertThat(memory.isFull(large)).isTrue();
         assertThat(memory.isFull(withFailures(groupOf(writer), 0, 150))).isFalse();
@@ -274,7 +276,7 @@ final class GroupStateStreamTest {
 
         assertThat(
                         new ParkedStreamFinder(node, /* limitBytes= */ 1_000)
-                                .needed()
+                                .neededStreams()
                                 .firstSequence(0, "客户\"5"))
                 .hasValue(12);
     }

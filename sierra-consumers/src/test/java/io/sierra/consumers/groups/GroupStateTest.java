@@ -42,7 +42,7 @@ final class GroupStateTest {
         for (MemberState member : group.members()) {
             for (int id : group.partitionsToMove(member.id(), StreamHoldRequest.NONE)) {
                 return rebalanced(
-                        group.handedOver(
+                        group.reassignPartitions(
                                 member.id(), Map.of(id, group.partitions().get(id).next())));
             }
         }
@@ -62,7 +62,7 @@ final class GroupStateTest {
                 group = group.with(members.getLast(), FILTER);
             } else {
                 MemberState gone = members.remove(random.nextInt(members.size()));
-                group = group.without(gone::equals);
+                group = group.removeMembers(gone::equals);
             }
             group = rebalanced(group);
 
@@ -96,7 +96,9 @@ final class GroupStateTest {
             Set<Integer> failed =
                     random.ints(random.nextInt(40), 0, count).boxed().collect(toSet());
             MemberState changed = group.members().get(random.nextInt(5));
-            group = rebalanced(group.updated(changed.with(/* newStall= */ null, failed)));
+            group =
+                    rebalanced(
+                            group.updateMember(changed.withHealth(/* newStall= */ null, failed)));
 
             Map<UUID, Integer> sound = new HashMap<>();
             for (int id = 0; id < count; id++) {
@@ -109,7 +111,7 @@ final class GroupStateTest {
                 UUID owner = requireNonNull(group.partitions().get(id).owner());
                 assertThat(failing.contains(requireNonNull(group.memberOf(owner)).node()))
                         .isEqualTo(failing.size() == 3)
-                        .isEqualTo(group.unreadable().contains(id));
+                        .isEqualTo(group.unreadablePartitions().contains(id));
                 sound.merge(owner, failing.isEmpty() ? 1 : 0, Integer::sum);
             }
             IntSummaryStatistics counts =
@@ -139,9 +141,9 @@ final class GroupStateTest {
         ConsumerGroup group =
                 ConsumerGroup.startingAt(new long[2], FILTER, 0)
                         .with(gone, FILTER)
-                        .with(member("").with(new MemberStall("客户", 7), Set.of()), FILTER)
-                        .timedOut(gone.id(), new MemberTimeout("größe", 8))
-                        .setTo(new long[2]);
+                        .with(member("").withHealth(new MemberStall("客户", 7), Set.of()), FILTER)
+                        .removeTimedOutMember(gone.id(), new MemberTimeout("größe", 8))
+                        .resetCheckpoints(new long[2]);
 
         assertThat(group.lastTimeout()).isEqualTo(new MemberTimeout("größe", 8));
         assertThat(GroupStateCodec.read(GroupStateCodec.write(group))).isEqualTo(group);
@@ -158,7 +160,7 @@ final class GroupStateTest {
                                 .with(second, FILTER));
         Map<Integer, Long> all = Map.of(0, 7L, 1, 7L);
 
-        ConsumerGroup moved = group.moved(first.id(), all);
+        ConsumerGroup moved = group.advanceCheckpoints(first.id(), all);
 
         assertThat(moved.partitionsOf(first.id()).values()).containsExactly(7L);
         assertThat(moved.partitionsOf(second.id())).isEqualTo(group.partitionsOf(second.id()));

@@ -35,7 +35,7 @@ final class GroupStreamParkingTest {
         UnacknowledgedEvents.Event event =
                 new UnacknowledgedEvents.Event(0, sequence, stream, /* version= */ 0);
         group =
-                group.suspecting(
+                group.markPoisonSuspects(
                         MEMBER.id(),
                         new UnacknowledgedEvents(Map.of(0, sequence + 1), event),
                         1,
@@ -51,7 +51,7 @@ final class GroupStreamParkingTest {
     void failureWithSeveralUnacknowledgedEvents_marksThemSuspectWithoutParking() {
         for (int i = 0; i < 5; i++) {
             group =
-                    group.suspecting(
+                    group.markPoisonSuspects(
                             MEMBER.id(), new UnacknowledgedEvents(Map.of(0, 7L), null), 1, 1000);
         }
 
@@ -71,7 +71,7 @@ final class GroupStreamParkingTest {
     void retriedStream_keepsItsCursor_andRejoinsOnlyAtTheCheckpoint() {
         park(4, "a");
         retryAll();
-        group = group.moved(MEMBER.id(), Map.of(0, 50L));
+        group = group.advanceCheckpoints(MEMBER.id(), Map.of(0, 50L));
 
         assertThat(group.partitionsToMove(MEMBER.id(), StreamHoldRequest.NONE)).isEmpty();
         assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 50L);
@@ -79,39 +79,42 @@ final class GroupStreamParkingTest {
         rejoinAt(49);
         assertThat(firstOpen()).isEqualTo(49);
         rejoinAt(50);
-        assertThat(group.failedCount()).isZero();
+        assertThat(group.failedStreamCount()).isZero();
     }
 
     @Test
     void retryAtTheCheckpoint_asAnOlderNodeStoresASkip_rejoins() {
         var skipped = new FailedStreamRecord("a", 0, 5, 1, FailedStreamRecord.State.DUE);
-        var failures = PartitionFailures.of(1, FailedStreams.NONE.with(skipped.toFailedStream()));
+        var failures =
+                PartitionFailures.of(1, FailedStreams.NONE.withStream(skipped.toFailedStream()));
         group = group.withPartitions(List.of(new GroupPartitionState(5, MEMBER.id(), failures)));
 
         rejoinAt(5);
 
-        assertThat(group.failedCount()).isZero();
+        assertThat(group.failedStreamCount()).isZero();
     }
 
     private void retryAll() {
-        group = group.resuming(group.waiting(null, _ -> true), FailedStream::retried);
+        group =
+                group.resumeStreams(
+                        group.parkedOrDelayedStreams(null, _ -> true), FailedStream::retry);
     }
 
     private void rejoinAt(long next) {
         group =
-                group.advanced(
+                group.applyRetryProgress(
                         List.of(new StreamRetryProgress(0, "a", 1, next, 1, /* rejoins= */ true)));
     }
 
     private long firstOpen() {
-        return group.partitions().getFirst().firstOpen();
+        return group.partitions().getFirst().firstUnacknowledgedSequence();
     }
 
     @Test
     void resettingCheckpoints_unparksAllStreams() {
         park(4, "a");
 
-        ConsumerGroup set = group.setTo(new long[1]);
+        ConsumerGroup set = group.resetCheckpoints(new long[1]);
 
         assertThat(waitingStreams(set)).isEmpty();
         assertThat(set.maxDeliveries()).isEqualTo(2);
@@ -120,7 +123,7 @@ final class GroupStreamParkingTest {
     @Test
     void olderServerWithoutParkingSupport_resumesAtFirstParkedEvent() throws IOException {
         park(4, "客户");
-        group = group.moved(MEMBER.id(), Map.of(0, 50L));
+        group = group.advanceCheckpoints(MEMBER.id(), Map.of(0, 50L));
         byte[] text = GroupStateCodec.write(group);
 
         byte[] unknown =
@@ -133,7 +136,7 @@ final class GroupStreamParkingTest {
     @Test
     void streamParkedInTheFirstEpoch_isStoredWithAnEpochThatOlderServersHonor() throws IOException {
         PartitionFailures failures =
-                PartitionFailures.NONE.parking(new UnacknowledgedEvents.Event(0, 4, "a", 0), 1);
+                PartitionFailures.NONE.park(new UnacknowledgedEvents.Event(0, 4, "a", 0), 1);
         group = group.withPartitions(List.of(new GroupPartitionState(5, MEMBER.id(), failures)));
 
         byte[] text = GroupStateCodec.write(group);
@@ -147,7 +150,7 @@ final class GroupStreamParkingTest {
         byte[] state =
                 GroupStateCodec.write(
                         group, GroupOptions.DEFAULT.withBackoff(5, /* isNewGroup= */ false));
-        StreamId stream = GroupManager.streamOf("g");
+        StreamId stream = GroupManager.stateStreamOf("g");
 
         assertThat(
                         SystemStreamWriteGuard.problemWith(
@@ -166,19 +169,21 @@ final class GroupStreamParkingTest {
                 .containsExactly(1L, 2L, 4L, 8L, 16L, 16L, 16L);
         endWithOnly(0, "a");
 
-        assertThat(RedeliveryBackoff.pauses(MEMBER.id(), group, 1000, 5000)).isTrue();
-        assertThat(RedeliveryBackoff.pauses(MEMBER.id(), group, 1000, 5001)).isFalse();
-        assertThat(RedeliveryBackoff.pauses(MEMBER.id(), group, 1000, -60_000))
+        assertThat(RedeliveryBackoff.isBackingOff(MEMBER.id(), group, 1000, 5000)).isTrue();
+        assertThat(RedeliveryBackoff.isBackingOff(MEMBER.id(), group, 1000, 5001)).isFalse();
+        assertThat(RedeliveryBackoff.isBackingOff(MEMBER.id(), group, 1000, -60_000))
                 .as("after a clock step")
                 .isFalse();
-        assertThat(RedeliveryBackoff.pauses(MEMBER.id(), group.moved(receipt(1)), 1000, 2))
+        assertThat(
+                        RedeliveryBackoff.isBackingOff(
+                                MEMBER.id(), group.advanceCheckpoints(receipt(1)), 1000, 2))
                 .as("after a late ACK")
                 .isFalse();
     }
 
     private PartitionAck receipt(long next) {
         return new PartitionAck(
-                0, next, PartitionAck.parkingOf(group.partitions().getFirst().failed()));
+                0, next, PartitionAck.digestOf(group.partitions().getFirst().failedStreams()));
     }
 
     @Test
@@ -186,14 +191,15 @@ final class GroupStreamParkingTest {
         PartitionAck beforeParking = receipt(10);
         park(4, "a");
         PartitionAck whileParked = receipt(20);
-        assertThat(group.moved(whileParked).partitionsOf(MEMBER.id())).containsEntry(0, 20L);
+        assertThat(group.advanceCheckpoints(whileParked).partitionsOf(MEMBER.id()))
+                .containsEntry(0, 20L);
         retryAll();
-        group = group.moved(beforeParking);
+        group = group.advanceCheckpoints(beforeParking);
         assertThat(firstOpen()).isEqualTo(4);
         assertThat(group.partitions().getFirst().next()).isEqualTo(10);
 
         rejoinAt(10);
-        group = group.moved(receipt(12)).moved(whileParked);
+        group = group.advanceCheckpoints(receipt(12)).advanceCheckpoints(whileParked);
         assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 12L);
     }
 
@@ -209,7 +215,7 @@ final class GroupStreamParkingTest {
     private static List<FailedStream> waitingStreams(ConsumerGroup group) {
         return group.partitions().stream()
                 .flatMap(partition -> partition.failures().failed().all().stream())
-                .filter(stream -> stream.state().isWaiting())
+                .filter(stream -> stream.state().isParkedOrDelayed())
                 .sorted(FailedStream.OLDEST_FIRST)
                 .toList();
     }

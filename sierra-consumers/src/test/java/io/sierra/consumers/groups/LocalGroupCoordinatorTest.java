@@ -137,8 +137,8 @@ final class LocalGroupCoordinatorTest {
                         new Class<?>[] {NodeReader.class},
                         (reader, method, arguments) ->
                                 switch (method.getName()) {
-                                    case "isNear" -> false;
-                                    case "nearby" -> reader;
+                                    case "isLocal" -> false;
+                                    case "localOnly" -> reader;
                                     default -> method.invoke(store.reader(), arguments);
                                 });
     }
@@ -160,7 +160,7 @@ final class LocalGroupCoordinatorTest {
     private @Nullable Failure fail(AppendRequest request) {
         failedAppends.add(request);
         if (isStored) {
-            BlockingAppend.to(
+            BlockingAppend.append(
                     store,
                     new Command.AppendMany(
                             request.partitionKey(), request.events(), request.checks()));
@@ -204,7 +204,7 @@ final class LocalGroupCoordinatorTest {
                 new GroupPartitionState(
                         1,
                         POLLER,
-                        PartitionFailures.NONE.parking(
+                        PartitionFailures.NONE.park(
                                 new UnacknowledgedEvents.Event(0, 0, "s", 0), 0));
         ConsumerGroup parked = new ConsumerGroup(ALL, 0, List.of(), List.of(share));
 
@@ -217,8 +217,8 @@ final class LocalGroupCoordinatorTest {
                         .find(parked, GroupOptions.DEFAULT, Set.of(POLLER));
 
         assertThat(
-                        parked.resuming(obsolete, FailedStream::retried)
-                                .count(FailedStream.State.RETRYING))
+                        parked.resumeStreams(obsolete, FailedStream::retry)
+                                .countStreams(FailedStream.State.RETRYING))
                 .isOne();
     }
 
@@ -298,12 +298,12 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public Map<Integer, Long> epochs() {
+        public Map<Integer, Long> parkingEpochs() {
             return Map.of();
         }
 
         @Override
-        public UnacknowledgedEvents unacknowledged(long ofGeneration) {
+        public UnacknowledgedEvents unacknowledgedEvents(long ofGeneration) {
             return UnacknowledgedEvents.NONE;
         }
 
@@ -313,18 +313,18 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public List<StreamRetryProgress> streamProgress(long ofGeneration) {
+        public List<StreamRetryProgress> retryProgress(long ofGeneration) {
             return List.of();
         }
 
         @Override
-        public void offerRetries(boolean isFull) {}
+        public void deliverDueRetries(boolean isFull) {}
 
         @Override
         public void setPaused(boolean isPaused) {}
 
         @Override
-        public void setHandled(Predicate<EventView> isHandled) {}
+        public void setAlreadyHandledFilter(Predicate<EventView> isHandled) {}
 
         @Override
         public boolean hasAcknowledged(long ofGeneration) {
@@ -332,40 +332,40 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public void giveUp(Set<Integer> partitionIds) {}
+        public void revokePartitions(Set<Integer> partitionIds) {}
 
         @Override
-        public Map<Integer, Long> givenUp(long ofGeneration) {
+        public Map<Integer, Long> revokedCheckpoints(long ofGeneration) {
             return Map.of();
         }
 
         @Override
-        public Map<Integer, Long> positions(long ofGeneration) {
+        public Map<Integer, Long> checkpoints(long ofGeneration) {
             return ofGeneration == generation ? partitions : Map.of();
         }
 
         @Override
-        public boolean takeMoved() {
+        public boolean getAndClearCheckpointsAdvanced() {
             return hasMoved;
         }
 
         @Override
-        public void exclude() {
+        public void onEvicted() {
             isExcluded = true;
         }
 
         @Override
-        public @Nullable Wait currentWait() {
+        public @Nullable Wait currentAckWait() {
             return wait;
         }
 
         @Override
-        public Set<Integer> unreadable() {
+        public Set<Integer> unreadablePartitions() {
             return Set.of();
         }
 
         @Override
-        public void timeOut(Duration timeout) {
+        public void onTimedOut(Duration timeout) {
             isTimedOut = true;
         }
 
@@ -436,12 +436,12 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public List<PartitionAck> receipts(long ofGeneration) {
+        public List<PartitionAck> partitionAcks(long ofGeneration) {
             return receipts;
         }
 
         @Override
-        public UnacknowledgedEvents unacknowledged(long ofGeneration) {
+        public UnacknowledgedEvents unacknowledgedEvents(long ofGeneration) {
             return events;
         }
 
@@ -451,15 +451,15 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public void continueRetries(List<FailedStream> failedAgain) {}
+        public void inheritRetryWindow(List<FailedStream> failedAgain) {}
 
         @Override
-        public List<StreamRetryProgress> progressIn(ConsumerGroup state, long nowMillis) {
+        public List<StreamRetryProgress> retryProgress(ConsumerGroup state, long nowMillis) {
             return List.of();
         }
 
         @Override
-        public void extend(long request, long millis) {}
+        public void extendAckDeadline(long request, long millis) {}
 
         @Override
         public UUID member() {
@@ -477,12 +477,13 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public List<PartitionAck> verifiedReceipts(Node source, Predicate<PartitionAck> isUseful) {
+        public List<PartitionAck> verifiedPartitionAcks(
+                Node source, Predicate<PartitionAck> isUseful) {
             return List.of(new PartitionAck(0, 7, 0));
         }
 
         @Override
-        public Map<Integer, Long> positionsIn(ConsumerGroup state) {
+        public Map<Integer, Long> validCheckpoints(ConsumerGroup state) {
             return Map.of(0, 7L);
         }
 
@@ -492,7 +493,7 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public long extraBytes() {
+        public long extraMemoryBytes() {
             return 0;
         }
 
@@ -511,7 +512,7 @@ final class LocalGroupCoordinatorTest {
         MemberState remote =
                 new MemberState(
                         POLLER, "", 1, ClusterStatusFixture.START_MILLIS - earlierStartMillis);
-        change(known -> known.replaced(creator.id, remote, ALL));
+        change(known -> known.replaceMember(creator.id, remote, ALL));
         Successor successor = new Successor();
 
         join(successor);
@@ -538,20 +539,20 @@ final class LocalGroupCoordinatorTest {
             var applier =
                     new RejectionApplier(
                             known,
-                            known.moved(new PartitionAck(0, 4, 0)),
+                            known.advanceCheckpoints(new PartitionAck(0, 4, 0)),
                             /* backoffMillis= */ 0,
                             /* capacity= */ 0,
                             /* nowMillis= */ 1);
             return applier.apply(List.of(release), RejectionApplier.Sender.REJOINING)
                     .withMaxDeliveries(2)
-                    .replaced(member.id, remote, ALL);
+                    .replaceMember(member.id, remote, ALL);
         });
 
         group.reconcile();
 
         assertThat(member.isExcluded).isTrue();
         assertThat(state().partitionsOf(POLLER)).containsEntry(0, 3L);
-        assertThat(state().blamedOf(POLLER)).isEmpty();
+        assertThat(state().partitionFailuresOf(POLLER)).isEmpty();
     }
 
     @Test
@@ -572,7 +573,7 @@ final class LocalGroupCoordinatorTest {
         var applier =
                 new RejectionApplier(
                         before,
-                        before.moved(new PartitionAck(0, 7, 0)),
+                        before.advanceCheckpoints(new PartitionAck(0, 7, 0)),
                         /* backoffMillis= */ 0,
                         /* capacity= */ 9,
                         /* nowMillis= */ 1);
@@ -594,8 +595,8 @@ final class LocalGroupCoordinatorTest {
         MemberState remote = new MemberState(POLLER, "", 1, ClusterStatusFixture.START_MILLIS);
         change(known ->
                 known.withMaxDeliveries(3)
-                        .moved(member.id, Map.of(0, acknowledged))
-                        .replaced(member.id, remote, ALL));
+                        .advanceCheckpoints(member.id, Map.of(0, acknowledged))
+                        .replaceMember(member.id, remote, ALL));
 
         group.reconcile();
         group.reconcile();
@@ -608,7 +609,7 @@ final class LocalGroupCoordinatorTest {
         cluster = new ClusterStatusFixture().status();
         TestMember creator = new TestMember(ALL);
         join(creator);
-        change(known -> known.replaced(creator.id, new MemberState(POLLER, "", 1, 0), ALL));
+        change(known -> known.replaceMember(creator.id, new MemberState(POLLER, "", 1, 0), ALL));
         TestMember member = new TestMember(new GroupFilter(List.of("A"), ""));
 
         join(member);
@@ -645,7 +646,7 @@ final class LocalGroupCoordinatorTest {
         long[] positions = new long[store.partitioning().partitionCount()];
         Arrays.fill(positions, start);
         try (GroupManager groups = new GroupManager(node)) {
-            groups.admin().set("g", () -> positions);
+            groups.admin().resetCheckpoints("g", () -> positions);
         }
         runRelease(1, /* next= */ 9);
 
@@ -658,19 +659,20 @@ final class LocalGroupCoordinatorTest {
         UnacknowledgedEvents.Event event = new UnacknowledgedEvents.Event(0, 1, "s", 0);
         change(known -> {
             List<GroupPartitionState> shares = new ArrayList<>(known.partitions());
-            shares.set(
-                    0, new GroupPartitionState(3, null, PartitionFailures.NONE.parking(event, 1)));
+            shares.set(0, new GroupPartitionState(3, null, PartitionFailures.NONE.park(event, 1)));
             return known.withPartitions(shares);
         });
         joinRelease(1);
-        change(known -> known.resuming(known.waiting("s", _ -> true), FailedStream::retried));
         change(known ->
-                known.advanced(
+                known.resumeStreams(
+                        known.parkedOrDelayedStreams("s", _ -> true), FailedStream::retry));
+        change(known ->
+                known.applyRetryProgress(
                         List.of(new StreamRetryProgress(0, "s", 1, 3, 1, /* rejoins= */ true))));
 
-        assertThat(state().failedCount()).isZero();
+        assertThat(state().failedStreamCount()).isZero();
 
-        assertThat(new ParkedStreamFinder(node).firstSequences())
+        assertThat(new ParkedStreamFinder(node).firstNeededSequences())
                 .isEqualTo(Map.of(new ParkedStreamFinder.Place(0, "s"), 1L));
     }
 
@@ -714,7 +716,7 @@ final class LocalGroupCoordinatorTest {
     void memberRemovedByAnotherNode_rejoins() throws Exception {
         TestMember member = new TestMember(ALL);
         join(member);
-        change(state -> state.without(_ -> true));
+        change(state -> state.removeMembers(_ -> true));
 
         group.reconcile();
 
@@ -743,7 +745,7 @@ final class LocalGroupCoordinatorTest {
         join(member);
         group.reconcile();
         member.partitions.replaceAll((_, _) -> 7L);
-        change(state -> state.setTo(new long[state.partitions().size()]));
+        change(state -> state.resetCheckpoints(new long[state.partitions().size()]));
 
         group.leave(member);
         group.reconcile();
@@ -766,7 +768,7 @@ final class LocalGroupCoordinatorTest {
 
         AppendRequest late = failedAppends.getFirst();
         assertThat(
-                        BlockingAppend.to(
+                        BlockingAppend.append(
                                 store,
                                 new Command.AppendMany(
                                         late.partitionKey(), late.events(), late.checks())))
@@ -812,12 +814,12 @@ final class LocalGroupCoordinatorTest {
     void retention_cachesOnlyWhatFits_andFailsRatherThanIgnoreAParkingGroup() throws Exception {
         join(new TestMember(ALL));
         ParkedStreamFinder withoutRoom = new ParkedStreamFinder(node, /* limitBytes= */ 1);
-        assertThat(withoutRoom.firstSequences()).isEmpty();
+        assertThat(withoutRoom.firstNeededSequences()).isEmpty();
 
         change(state -> state.withMaxDeliveries(2));
 
-        assertThatThrownBy(withoutRoom::firstSequences).hasMessageStartingWith("OOM");
-        assertThat(new ParkedStreamFinder(node).firstSequences()).isEmpty();
+        assertThatThrownBy(withoutRoom::firstNeededSequences).hasMessageStartingWith("OOM");
+        assertThat(new ParkedStreamFinder(node).firstNeededSequences()).isEmpty();
     }
 
     /** The metrics thread must not wait for other nodes. */
@@ -838,7 +840,7 @@ final class LocalGroupCoordinatorTest {
 
     private static List<GroupSummary> nearbyGroups(GroupManager groups) throws IOException {
         List<GroupSummary> found = new ArrayList<>();
-        groups.admin().forEachNearby((group, _) -> found.add(group));
+        groups.admin().forEachLocal((group, _) -> found.add(group));
         return found;
     }
 
@@ -857,7 +859,7 @@ final class LocalGroupCoordinatorTest {
     void recreatedGroup_hasHigherGeneration() throws Exception {
         TestMember first = new TestMember(ALL);
         join(first);
-        change(state -> state.setTo(new long[state.partitions().size()]));
+        change(state -> state.resetCheckpoints(new long[state.partitions().size()]));
         long before = state().generation();
         group.leave(first);
         group.reconcile();

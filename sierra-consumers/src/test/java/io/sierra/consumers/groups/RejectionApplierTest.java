@@ -45,13 +45,13 @@ final class RejectionApplierTest {
             reject(HELD_BACK);
         }
         assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, HELD_BACK);
-        group = group.withEach(share -> share.with(FailedStreams.NONE));
+        group = group.mapPartitions(share -> share.withFailures(FailedStreams.NONE));
 
         for (int i = 1; i < limit; i++) {
             reject(HELD_BACK);
         }
         assertThat(heldBack().dueMillis()).isEqualTo(NOW_MILLIS + 600_000);
-        assertThat(heldBack().attempts().deliveries()).isEqualTo(rejections + limit - 1);
+        assertThat(heldBack().attempts().deliveryCount()).isEqualTo(rejections + limit - 1);
 
         reject(HELD_BACK);
         assertThat(heldBack().state()).isEqualTo(State.PARKED);
@@ -84,7 +84,7 @@ final class RejectionApplierTest {
         reject(0, Rejection.RELEASE);
         reject(1, Rejection.RELEASE);
 
-        assertThat(stream(0)).isEqualTo(delayed.fenced());
+        assertThat(stream(0)).isEqualTo(delayed.fenceInFlightEvents());
         assertThat(stream(1).state()).isEqualTo(State.RELEASED);
         assertThat(stream(1).attempts()).isEqualTo(FailedStream.Attempts.withoutRejection(1, 2));
         byte[] stored = GroupStateCodec.write(group);
@@ -101,8 +101,8 @@ final class RejectionApplierTest {
         reject(4, Rejection.RELEASE);
 
         assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 4L);
-        assertThat(group.blamedOf(MEMBER.id())).isEmpty();
-        assertThat(group.failedCount()).isZero();
+        assertThat(group.partitionFailuresOf(MEMBER.id())).isEmpty();
+        assertThat(group.failedStreamCount()).isZero();
     }
 
     @Test
@@ -114,7 +114,7 @@ final class RejectionApplierTest {
 
         crash(0);
 
-        assertThat(group.count(State.PARKED)).isZero();
+        assertThat(group.countStreams(State.PARKED)).isZero();
         assertThat(group.partitions().getFirst().failures().deliveries()).isEqualTo(1);
     }
 
@@ -127,7 +127,7 @@ final class RejectionApplierTest {
         reject(0);
 
         assertThat(stream(0).state()).isEqualTo(State.DELAYED);
-        assertThat(stream(0).attempts().deliveries()).isEqualTo(1);
+        assertThat(stream(0).attempts().deliveryCount()).isEqualTo(1);
     }
 
     @Test
@@ -136,7 +136,7 @@ final class RejectionApplierTest {
         reject(0, 5);
         crashOnRetry(0);
         crashOnRetry(0);
-        assertThat(stream(0).attempts().failures()).isEqualTo(1);
+        assertThat(stream(0).attempts().failureCount()).isEqualTo(1);
 
         reject(0, 5);
         crashOnRetry(0);
@@ -147,7 +147,7 @@ final class RejectionApplierTest {
     @Test
     void releaseAfterATimeout_clearsTheSuspicion() {
         var page = new UnacknowledgedEvents(Map.of(0, 2L), /* only= */ null);
-        group = group.withMaxDeliveries(2).suspecting(MEMBER.id(), page, NOW_MILLIS, 0);
+        group = group.withMaxDeliveries(2).markPoisonSuspects(MEMBER.id(), page, NOW_MILLIS, 0);
         sender = Sender.DEPARTED;
 
         reject(1, Rejection.RELEASE);
@@ -199,8 +199,9 @@ final class RejectionApplierTest {
             reject(sequence);
         }
         group =
-                group.resuming(
-                        group.waiting(/* streamId= */ null, _ -> true), FailedStream::retried);
+                group.resumeStreams(
+                        group.parkedOrDelayedStreams(/* streamId= */ null, _ -> true),
+                        FailedStream::retry);
 
         reject(0);
 
@@ -215,12 +216,13 @@ final class RejectionApplierTest {
             reject(sequence, sequence < 100 ? Rejection.PARK : Rejection.BACKOFF);
         }
         group =
-                group.resuming(
-                        group.waiting(/* streamId= */ null, _ -> true), FailedStream::retried);
+                group.resumeStreams(
+                        group.parkedOrDelayedStreams(/* streamId= */ null, _ -> true),
+                        FailedStream::retry);
 
         reject(199);
 
-        assertThat(stream(199).attempts().failures()).isEqualTo(2);
+        assertThat(stream(199).attempts().failureCount()).isEqualTo(2);
         assertThat(stream(199).state()).isEqualTo(State.DELAYED);
     }
 
@@ -231,7 +233,7 @@ final class RejectionApplierTest {
         FailedStream stream = FailedStreamCodec.readRow("s", GroupStateCodec.parse(row).iterator());
 
         assertThat(stream.state()).isEqualTo(State.PARKED);
-        assertThat(stream.attempts().failures()).isEqualTo(5);
+        assertThat(stream.attempts().failureCount()).isEqualTo(5);
         assertThat(stream.attempts().reason()).isEqualTo(new FailedStream.Reason(17, 2));
     }
 
@@ -240,7 +242,8 @@ final class RejectionApplierTest {
     }
 
     private FailedStream stream(long sequence) {
-        return Objects.requireNonNull(group.partitions().getFirst().failed().find("s" + sequence));
+        return Objects.requireNonNull(
+                group.partitions().getFirst().failedStreams().find("s" + sequence));
     }
 
     private void crashOnRetry(long sequence) {
@@ -254,14 +257,14 @@ final class RejectionApplierTest {
                         /* isSuspect= */ false,
                         /* hasPriority= */ true);
         group =
-                group.suspecting(
+                group.markPoisonSuspects(
                         retry, /* isSole= */ true, NOW_MILLIS, GroupManager.DEFAULT_BACKOFF_MILLIS);
     }
 
     private void crash(long sequence) {
         var event = new UnacknowledgedEvents.Event(0, sequence, "s" + sequence, 0);
         group =
-                group.suspecting(
+                group.markPoisonSuspects(
                         MEMBER.id(),
                         new UnacknowledgedEvents(Map.of(0, sequence + 1), event),
                         NOW_MILLIS,
@@ -278,13 +281,14 @@ final class RejectionApplierTest {
                         new Rejection(0, sequence, "down", delay),
                         new UnacknowledgedEvents.Event(0, sequence, "s" + sequence, 0),
                         OptionalLong.empty());
-        FailedStream known = group.partitions().getFirst().failed().find("s" + sequence);
+        FailedStream known = group.partitions().getFirst().failedStreams().find("s" + sequence);
         List<StreamRetryProgress> retries =
                 known == null
                         ? List.of()
                         : List.of(StreamRetryProgress.of(0, known, sequence + 1, 1));
         ConsumerGroup acknowledged =
-                group.advanced(retries).moved(MEMBER.id(), Map.of(0, sequence + 1));
+                group.applyRetryProgress(retries)
+                        .advanceCheckpoints(MEMBER.id(), Map.of(0, sequence + 1));
         RejectionApplier applier =
                 new RejectionApplier(
                         group,

@@ -102,7 +102,7 @@ final class RetryLagCounterTest {
         FailedStreams failed = FailedStreams.NONE;
         for (String stream : streams) {
             failed =
-                    failed.with(
+                    failed.withStream(
                             new FailedStream(
                                     stream,
                                     /* version= */ 0,
@@ -116,7 +116,8 @@ final class RetryLagCounterTest {
             }
         }
         var partition = new GroupPartitionState(node.reader().watermark(0), /* owner= */ null);
-        return new ConsumerGroup(GroupFilter.ALL, 0, List.of(), List.of(partition.with(failed)));
+        return new ConsumerGroup(
+                GroupFilter.ALL, 0, List.of(), List.of(partition.withFailures(failed)));
     }
 
     private void append(String stream) {
@@ -124,6 +125,6 @@ final class RetryLagCounterTest {
                 new Command.Append(
                         StreamId.of(stream).defaultPartitionKey(),
                         NewEvent.of(stream, "E", new byte[0]));
-        assertThat(BlockingAppend.to(node, command)).isInstanceOf(AppendResult.Appended.class);
+        assertThat(BlockingAppend.append(node, command)).isInstanceOf(AppendResult.Appended.class);
     }
 }

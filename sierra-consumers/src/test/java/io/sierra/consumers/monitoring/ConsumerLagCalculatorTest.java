@@ -31,7 +31,7 @@ final class ConsumerLagCalculatorTest {
 
         for (int consumer = 0; consumer < 3; consumer++) {
             for (int id = 0; id < ends.length; id++) {
-                assertThat(lag.of(id, 0)).isOne();
+                assertThat(lag.lagOf(id, 0)).isOne();
             }
         }
 
@@ -46,7 +46,7 @@ final class ConsumerLagCalculatorTest {
                     if (method.getName().equals("withoutRetries")) {
                         return self;
                     }
-                    if (method.getName().equals("jumps")) {
+                    if (method.getName().equals("sequenceJumps")) {
                         return SequenceJumps.NONE;
                     }
                     scans++;

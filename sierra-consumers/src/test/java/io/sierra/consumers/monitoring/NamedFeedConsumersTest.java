@@ -19,12 +19,12 @@ final class NamedFeedConsumersTest {
     void idlePollers_expireAndReleaseTheirMemory() {
         StateMemoryBudget budget = new StateMemoryBudget(1 << 20);
         FeedConsumerRegistry registry = new FeedConsumerRegistry(budget);
-        registry.named().update(status("blocked", true));
+        registry.namedConsumers().update(status("blocked", true));
         long oneEntry = budget.usedBytes();
-        registry.named().update(status("idle", false));
+        registry.namedConsumers().update(status("idle", false));
         assertThat(registry.statuses(NamedFeedConsumers.EXPIRY_NANOS - 1)).hasSize(2);
 
-        registry.expire(NamedFeedConsumers.EXPIRY_NANOS);
+        registry.expireIdleConsumers(NamedFeedConsumers.EXPIRY_NANOS);
 
         assertThat(registry.statuses(0))
                 .extracting(FeedConsumerStatus::name)
@@ -38,8 +38,8 @@ final class NamedFeedConsumersTest {
         StateMemoryBudget budget = new StateMemoryBudget(memoryBytes);
         FeedConsumerRegistry registry = new FeedConsumerRegistry(budget);
         for (int i = 0; i < NamedFeedConsumers.MAX_POLLERS + 10; i++) {
-            registry.named().update(status("steady", false));
-            registry.named().update(status("p" + i, false));
+            registry.namedConsumers().update(status("steady", false));
+            registry.namedConsumers().update(status("p" + i, false));
         }
 
         List<String> names = registry.statuses(0).map(FeedConsumerStatus::name).toList();

@@ -95,7 +95,7 @@ final class DeletedGroupListingTest {
     }
 
     private void append(List<Command.Append> appends) {
-        assertThat(BlockingAppend.allTo(node, appends))
+        assertThat(BlockingAppend.appendAll(node, appends))
                 .hasOnlyElementsOfType(AppendResult.Appended.class);
     }
 
@@ -103,7 +103,7 @@ final class DeletedGroupListingTest {
     void deletedFeedGroups_hideNoLiveGroup() throws Exception {
         append(
                 IntStream.range(0, LISTED)
-                        .mapToObj(i -> GroupManager.streamOf("cache-" + i))
+                        .mapToObj(i -> GroupManager.stateStreamOf("cache-" + i))
                         .map(id ->
                                 appendOf(
                                         id,
@@ -112,12 +112,12 @@ final class DeletedGroupListingTest {
                                         new byte[0]))
                         .toList());
         try (GroupManager groups = new GroupManager(node)) {
-            groups.admin().limitDeliveries("shipping", 3, GroupManager.DEFAULT_BACKOFF_MILLIS);
+            groups.admin().setRetryPolicy("shipping", 3, GroupManager.DEFAULT_BACKOFF_MILLIS);
 
             List<String> all = new ArrayList<>();
             List<String> nearby = new ArrayList<>();
             groups.admin().forEach(_ -> true, (group, _) -> all.add(group.name()));
-            groups.admin().forEachNearby((group, _) -> nearby.add(group.name()));
+            groups.admin().forEachLocal((group, _) -> nearby.add(group.name()));
 
             assertThat(all).containsExactly("shipping");
             assertThat(nearby).containsExactly("shipping");
@@ -133,7 +133,7 @@ final class DeletedGroupListingTest {
                         .toList());
         append(List.of(requests("orders", new Create("shipping", START))));
 
-        assertThat(new StreamGroupLister(node, workers).all(_ -> true, /* maxEntries= */ 0))
+        assertThat(new StreamGroupLister(node, workers).listAll(_ -> true, /* maxEntries= */ 0))
                 .map(shown -> shown.status().group())
                 .containsExactly("shipping");
     }
@@ -152,8 +152,10 @@ final class DeletedGroupListingTest {
                 new StreamListCursor(node, RedisGroupStateStreams.PREFIX, _ -> true).toList()) {
             String stream =
                     log.streamId().toString().substring(RedisGroupStateStreams.PREFIX.length());
-            boolean isEmpty = workers.ask(StreamId.of(stream), stored -> stored.all().isEmpty());
-            assertThat(workers.areAllDeleted(log, node.reader())).as(stream).isEqualTo(isEmpty);
+            boolean isEmpty = workers.query(StreamId.of(stream), stored -> stored.all().isEmpty());
+            assertThat(workers.areAllGroupsDeleted(log, node.reader()))
+                    .as(stream)
+                    .isEqualTo(isEmpty);
             deleted += isEmpty ? 1 : 0;
         }
         assertThat(deleted).isBetween(20, 130);
@@ -179,7 +181,7 @@ final class DeletedGroupListingTest {
                     };
             var _ = state.apply(log.size(), new GroupRequestBatch(1, 0, List.of(request)), _ -> {});
             log.add(requests(stream, request));
-            snapshots.add(new GroupsSnapshot(log.size(), state).encode());
+            snapshots.add(new StreamGroupsState(log.size(), state).encode());
         }
         return log;
     }

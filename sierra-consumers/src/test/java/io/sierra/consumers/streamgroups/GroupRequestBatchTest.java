@@ -115,9 +115,9 @@ final class GroupRequestBatchTest {
         lists.apply(/* version= */ 0, EACH_KIND, _ -> {});
         byte[] golden = HexFormat.of().parseHex(SNAPSHOT);
 
-        assertThat(HexFormat.of().formatHex(new GroupsSnapshot(1, lists).encode()))
+        assertThat(HexFormat.of().formatHex(new StreamGroupsState(1, lists).encode()))
                 .isEqualTo(SNAPSHOT);
-        GroupsSnapshot read = Objects.requireNonNull(GroupsSnapshot.decode(golden, _ -> {}));
+        StreamGroupsState read = Objects.requireNonNull(StreamGroupsState.decode(golden, _ -> {}));
         assertThat(Objects.requireNonNull(read.lists().groups().get("ö")).pending().all().values())
                 .containsExactly(
                         new UnackedEntry(entry(0), "c", NOW - 7, 2, /* isSetAside= */ false),
@@ -130,7 +130,7 @@ final class GroupRequestBatchTest {
     void decode_newerFormat_throws() {
         assertThatThrownBy(() -> GroupRequestBatch.decode(new byte[] {2, 0, 0}))
                 .hasMessageContaining("format 2");
-        assertThatThrownBy(() -> GroupsSnapshot.decode(new byte[] {2, 0, 0}, _ -> {}))
+        assertThatThrownBy(() -> StreamGroupsState.decode(new byte[] {2, 0, 0}, _ -> {}))
                 .hasMessageContaining("upgrade this node");
     }
 
@@ -140,7 +140,7 @@ final class GroupRequestBatchTest {
             for (int bit = Byte.SIZE; bit < golden.length() * 4; bit++) {
                 byte[] bytes = HexFormat.of().parseHex(golden);
                 bytes[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
-                assertThat(GroupsSnapshot.decode(Arrays.copyOf(bytes, bit / Byte.SIZE), _ -> {}))
+                assertThat(StreamGroupsState.decode(Arrays.copyOf(bytes, bit / Byte.SIZE), _ -> {}))
                         .isNull();
                 GroupRequestBatch requests = GroupRequestBatch.decode(bytes);
                 if (requests != null) {
@@ -160,7 +160,7 @@ final class GroupRequestBatchTest {
                         "log",
                         new GroupRequestLog() {
                             @Override
-                            public long end() {
+                            public long endVersion() {
                                 return events.size();
                             }
 
@@ -183,7 +183,7 @@ final class GroupRequestBatchTest {
                 new Event(
                         1,
                         /* isSnapshot= */ true,
-                        new GroupsSnapshot(1, new GroupStateMachine()).encode()));
+                        new StreamGroupsState(1, new GroupStateMachine()).encode()));
 
         reader.catchUp();
 

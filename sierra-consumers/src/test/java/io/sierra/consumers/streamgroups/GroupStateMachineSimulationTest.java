@@ -132,7 +132,7 @@ final class GroupStateMachineSimulationTest {
     private void append(boolean isSnapshot, byte[] payload) {
         log.put(logEnd, new Event(logEnd, isSnapshot, payload));
         logEnd++;
-        digests.put(logEnd, new GroupsSnapshot(logEnd, reference).digest());
+        digests.put(logEnd, new StreamGroupsState(logEnd, reference).digest());
     }
 
     private void checkInvariants(
@@ -190,7 +190,7 @@ final class GroupStateMachineSimulationTest {
         private @Nullable GroupRequestBatch sent;
 
         private long sentVersion = -1;
-        private @Nullable GroupsSnapshot unsent;
+        private @Nullable StreamGroupsState unsent;
         private long trimsBefore;
 
         SimulatedNode(long maxDeliveries) {
@@ -217,14 +217,14 @@ final class GroupStateMachineSimulationTest {
         }
 
         private void snapshotAndTrim() throws IOException {
-            GroupsSnapshot late = unsent;
+            StreamGroupsState late = unsent;
             if (trimsBefore > 0) {
                 log.headMap(trimsBefore).clear();
                 trimsBefore = 0;
             } else if (late == null) {
                 unsent =
                         Objects.requireNonNull(
-                                GroupsSnapshot.decode(reader.takeSnapshot(), _ -> {}));
+                                StreamGroupsState.decode(reader.takeSnapshot(), _ -> {}));
             } else {
                 append(/* isSnapshot= */ true, late.encode());
                 trimsBefore = random.nextBoolean() ? late.end() : 0;
@@ -339,7 +339,7 @@ final class GroupStateMachineSimulationTest {
         }
 
         @Override
-        public long end() {
+        public long endVersion() {
             return visibleEnd;
         }
 

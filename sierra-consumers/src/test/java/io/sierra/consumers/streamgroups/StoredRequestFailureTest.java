@@ -9,7 +9,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.server.testing.FakeNode;
@@ -52,7 +52,9 @@ final class StoredRequestFailureTest {
                         NewEvent.NOW,
                         /* payload= */ new byte[0],
                         /* metadata= */ new byte[0]);
-        var _ = BlockingAppend.to(node, new Command.Append(STREAM.defaultPartitionKey(), event));
+        var _ =
+                BlockingAppend.append(
+                        node, new Command.Append(STREAM.defaultPartitionKey(), event));
     }
 
     @AfterEach
@@ -69,21 +71,21 @@ final class StoredRequestFailureTest {
                 STREAM,
                 new GroupCall() {
                     @Override
-                    public GroupRequest plan(CallBatch round) throws IOException {
+                    public GroupRequest planRequest(CallBatch round) throws IOException {
                         beforeAppend.run();
                         return new GroupRequest.Create(
                                 "workers", new GroupDeliveryPosition(0, new TrackedEntry(0, 0), 0));
                     }
 
                     @Override
-                    public boolean answer(CallBatch round, GroupRequestResult outcome)
+                    public boolean reply(CallBatch round, GroupRequestResult outcome)
                             throws IOException {
                         whileReplying.run();
                         return reply.complete("OK");
                     }
 
                     @Override
-                    public void answer(CallBatch round) {
+                    public void reply(CallBatch round) {
                         reply.complete("no request");
                     }
 
@@ -98,7 +100,7 @@ final class StoredRequestFailureTest {
     @Test
     void rejectedAppend_returnsTryAgainError() {
         String reply =
-                call(() -> node.refuseAppendsWith(new Failure.NoLeader(partitionId)), () -> {});
+                call(() -> node.rejectAppendsWith(new Failure.NoLeader(partitionId)), () -> {});
 
         assertThat(reply).startsWith("TRYAGAIN ");
         assertThat(node.reader().watermark(partitionId)).isOne();
@@ -132,7 +134,7 @@ final class StoredRequestFailureTest {
                 call(
                         () -> {},
                         () -> {
-                            throw new RefusedException("BUSYGROUP exists");
+                            throw new CommandRejectedException("BUSYGROUP exists");
                         });
 
         assertThat(reply).isEqualTo("BUSYGROUP exists");

@@ -44,17 +44,17 @@ final class StreamGroupManagerTest {
     private record Call(@Nullable GroupRequest request, CompletableFuture<String> reply)
             implements GroupCall {
         @Override
-        public @Nullable GroupRequest plan(CallBatch round) {
+        public @Nullable GroupRequest planRequest(CallBatch round) {
             return request;
         }
 
         @Override
-        public boolean answer(CallBatch round, GroupRequestResult outcome) {
+        public boolean reply(CallBatch round, GroupRequestResult outcome) {
             return reply.complete("OK");
         }
 
         @Override
-        public void answer(CallBatch round) {
+        public void reply(CallBatch round) {
             reply.complete("OK");
         }
 
@@ -85,7 +85,7 @@ final class StreamGroupManagerTest {
                             /* payload= */ new byte[0],
                             /* metadata= */ new byte[0]);
             var _ =
-                    BlockingAppend.to(
+                    BlockingAppend.append(
                             node, new Command.Append(stream.defaultPartitionKey(), event));
         }
         Call call = new Call(request, new CompletableFuture<>());
@@ -109,7 +109,7 @@ final class StreamGroupManagerTest {
             assertThat(budget.usedBytes()).isLessThanOrEqualTo(budget.limitBytes());
         }
 
-        boolean hasGroup = groups.ask(StreamId.of("s0"), stored -> stored.group("g") != null);
+        boolean hasGroup = groups.query(StreamId.of("s0"), stored -> stored.group("g") != null);
         assertThat(hasGroup).isTrue();
     }
 
@@ -136,7 +136,7 @@ final class StreamGroupManagerTest {
     @Test
     void groups_evictOtherCaches() {
         AtomicLong cachedBytes = new AtomicLong(budget.limitBytes());
-        budget.add(cachedBytes.get());
+        budget.forceReserve(cachedBytes.get());
         budget.addCache(_ -> budget.release(cachedBytes.getAndSet(0)));
 
         assertThat(submit(JOBS, CREATE).join()).isEqualTo("OK");
@@ -145,13 +145,13 @@ final class StreamGroupManagerTest {
     @Test
     void fullDisk_changesNothing_andLeaksNoMemory() throws IOException, InterruptedException {
         assertThat(submit(JOBS, CREATE).join()).isEqualTo("OK");
-        node.refuseAppendsWith(new Failure.DiskFull(/* usableBytes= */ 0));
+        node.rejectAppendsWith(new Failure.DiskFull(/* usableBytes= */ 0));
 
         assertThat(submit(JOBS, new AddConsumer("g", "a")).join()).containsIgnoringCase("disk");
 
         long bytes = GroupHeapEstimator.STREAM_BYTES + GroupHeapEstimator.ofGroup("g");
         TestCluster.await("the reservation ends", () -> budget.usedBytes() == bytes);
-        node.refuseAppendsWith(null);
+        node.rejectAppendsWith(null);
         assertThat(submit(JOBS, new AddConsumer("g", "a")).join()).isEqualTo("OK");
         assertThat(groups.destroyAll(JOBS)).isTrue();
     }
@@ -169,11 +169,13 @@ final class StreamGroupManagerTest {
                         GroupRequest.NONE,
                         /* needsNoAck= */ false);
         TestCluster.await(
-                "all are idle", () -> groups.findEmpty(streams, take).cardinality() == 1000);
+                "all are idle",
+                () -> groups.findStreamsWithoutEntries(streams, take).cardinality() == 1000);
         node.readGate.close();
 
         TestCluster.await(
-                "all are empty", () -> groups.findEmpty(streams, take).cardinality() == 1000);
+                "all are empty",
+                () -> groups.findStreamsWithoutEntries(streams, take).cardinality() == 1000);
 
         assertThat(node.readGate.waiting()).isZero();
     }

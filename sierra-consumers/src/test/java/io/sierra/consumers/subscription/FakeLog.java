@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 final class FakeLog implements StubReader {
     private final List<List<EmptyEvent>> partitions;
 
-    /** Thrown by scans that reach {@link #damagedSequence}. */
-    private volatile @Nullable Throwable damage;
+    /** Thrown by scans that reach {@link #corruptSequence}. */
+    private volatile @Nullable Throwable corruption;
 
-    private volatile long damagedSequence = Long.MAX_VALUE;
+    private volatile long corruptSequence = Long.MAX_VALUE;
 
     FakeLog(int partitionCount) {
         partitions =
@@ -39,9 +39,9 @@ final class FakeLog implements StubReader {
     }
 
     /** Makes scans throw {@code how} from the given sequence on. */
-    void damage(long sequence, Throwable how) {
-        damage = how;
-        damagedSequence = sequence;
+    void corruptAt(long sequence, Throwable how) {
+        corruption = how;
+        corruptSequence = sequence;
     }
 
     @Override
@@ -112,11 +112,11 @@ final class FakeLog implements StubReader {
     }
 
     private boolean visit(EmptyEvent event, EventVisitor visitor) throws IOException {
-        if (event.partitionSequence >= damagedSequence) {
-            switch (damage) {
+        if (event.partitionSequence >= corruptSequence) {
+            switch (corruption) {
                 case IOException e -> throw e;
                 case Error e -> throw e;
-                case null, default -> throw new IllegalStateException(damage);
+                case null, default -> throw new IllegalStateException(corruption);
             }
         }
         return visitor.onEvent(event);

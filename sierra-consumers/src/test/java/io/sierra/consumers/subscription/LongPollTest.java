@@ -146,7 +146,7 @@ final class LongPollTest {
         await(() -> subscriptions.isWatched(PARTITION)); // watching starts slightly later
 
         append("user-123");
-        subscriptions.onBatch(BUCKET);
+        subscriptions.onBatchCommitted(BUCKET);
 
         assertThat(found.next()).isEqualTo("0:user-123@0 end");
         assertEnded();
@@ -159,11 +159,11 @@ final class LongPollTest {
 
         for (int i = 0; i < 2; i++) {
             append("user-123");
-            subscriptions.onBatch(BUCKET);
+            subscriptions.onBatchCommitted(BUCKET);
             assertThat(found.nothingWithin(50)).isTrue();
         }
         append("user-123");
-        subscriptions.onBatch(BUCKET);
+        subscriptions.onBatchCommitted(BUCKET);
 
         assertThat(found.next()).isEqualTo("0:user-123@2 end");
     }
@@ -186,7 +186,7 @@ final class LongPollTest {
         start(new ReadPartitions(read.partitions().subList(0, 2), COUNT, 0));
         await(() -> subscriptions.waitingPolls() == 1);
         append("user-123");
-        subscriptions.onBatch(BUCKET);
+        subscriptions.onBatchCommitted(BUCKET);
 
         // The two watchers are notified in any order, and the poll may read in between.
         assertThat(found.next())
@@ -215,7 +215,7 @@ final class LongPollTest {
         await(() -> subscriptions.isWatched(PARTITION) && subscriptions.waitingPolls() == 1);
 
         append("user-123");
-        subscriptions.onBatch(BUCKET);
+        subscriptions.onBatchCommitted(BUCKET);
 
         assertThat(found.next()).isEqualTo("999:user-123@0 end");
         assertEnded();
@@ -321,7 +321,7 @@ final class LongPollTest {
         LongPoll poll = start(streams(COUNT, 0, at("user-123", 0)));
         await(() -> subscriptions.waitingPolls() == 1);
 
-        poll.endWait();
+        poll.stopWaiting();
 
         assertThat(found.next()).isEqualTo("end");
         assertEnded();
@@ -337,7 +337,7 @@ final class LongPollTest {
         assertThat(found.next()).isEqualTo("cancelled");
         assertEnded();
         append("user-123");
-        subscriptions.onBatch(BUCKET);
+        subscriptions.onBatchCommitted(BUCKET);
         assertThat(found.nothingWithin(50)).isTrue();
         assertThat(poll.cancel()).isFalse();
     }
@@ -348,7 +348,7 @@ final class LongPollTest {
         await(() -> subscriptions.waitingPolls() == 1);
 
         offlineReason.set(new Failure.PartitionFailed(PARTITION, "worn out"));
-        subscriptions.onBatch(BUCKET);
+        subscriptions.onBatchCommitted(BUCKET);
 
         assertThat(found.next()).contains("worn out");
         assertEnded();
@@ -377,7 +377,7 @@ final class LongPollTest {
                                         new PartitionSelector.ById(32), new Start.Latest())),
                         COUNT,
                         0);
-        assertThat(subscriptions.problemWith(read)).isEqualTo(new Failure.NoSuchPartition(32, 32));
+        assertThat(subscriptions.validate(read)).isEqualTo(new Failure.NoSuchPartition(32, 32));
     }
 
     @Test
@@ -405,7 +405,7 @@ final class LongPollTest {
                 () -> {
                     if (asked.incrementAndGet() == time) {
                         append("user-123");
-                        subscriptions.onBatch(BUCKET);
+                        subscriptions.onBatchCommitted(BUCKET);
                     }
                 };
     }
@@ -443,7 +443,7 @@ final class LongPollTest {
     }
 
     private LongPoll start(Poll command) {
-        assertThat(subscriptions.problemWith(command)).isNull();
+        assertThat(subscriptions.validate(command)).isNull();
         LongPoll poll = subscriptions.open(command, StalenessGuard.NONE, found);
         poll.start();
         return poll;
@@ -547,7 +547,7 @@ final class LongPollTest {
         }
 
         @Override
-        public void onEnd(IntToLongFunction next) {
+        public void onComplete(IntToLongFunction next) {
             this.next = next.applyAsLong(0);
             tell("end");
         }
@@ -581,7 +581,7 @@ final class LongPollTest {
         private final BlockingQueue<AppendResult> results = new LinkedBlockingQueue<>();
 
         @Override
-        public void completed(AppendRequest request, AppendResult result) {
+        public void onCompleted(AppendRequest request, AppendResult result) {
             results.add(result);
         }
 

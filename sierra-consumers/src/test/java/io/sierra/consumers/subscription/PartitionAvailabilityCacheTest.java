@@ -27,7 +27,7 @@ final class PartitionAvailabilityCacheTest {
     private final LeaderConnectivity connectivity =
             new LeaderConnectivity() {
                 @Override
-                public int firstUnheard(int[] partitionIds) {
+                public int firstUnreachablePartition(int[] partitionIds) {
                     return IntStream.of(partitionIds)
                             .filter(id -> !heard.contains(id % 3))
                             .findFirst()
@@ -35,12 +35,12 @@ final class PartitionAvailabilityCacheTest {
                 }
 
                 @Override
-                public List<Integer> heardNodes() {
+                public List<Integer> reachableNodes() {
                     return heard;
                 }
 
                 @Override
-                public Duration patience() {
+                public Duration isolationTimeout() {
                     return Duration.ZERO;
                 }
             };

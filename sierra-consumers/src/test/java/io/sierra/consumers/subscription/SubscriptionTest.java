@@ -58,8 +58,8 @@ final class SubscriptionTest {
         final List<FutureTask<?>> timers = new ArrayList<>();
         Runnable whileStarting = () -> {};
         int unheard = COMPLETE;
-        boolean hearsMajority = true;
-        boolean isCutOff;
+        boolean isMajorityReachable = true;
+        boolean isIsolated;
         long now;
         boolean loading;
         @Nullable Failure offlineReason;
@@ -78,7 +78,7 @@ final class SubscriptionTest {
         }
 
         @Override
-        public WatcherRegistry tails() {
+        public WatcherRegistry watcherRegistry() {
             return tails;
         }
 
@@ -88,22 +88,22 @@ final class SubscriptionTest {
         }
 
         @Override
-        public int firstUnheard(int[] partitionIds) {
+        public int firstUnreachablePartition(int[] partitionIds) {
             return unheard;
         }
 
         @Override
-        public boolean hearsMajority() {
-            return hearsMajority;
+        public boolean isMajorityReachable() {
+            return isMajorityReachable;
         }
 
         @Override
-        public boolean isCutOff() {
-            return isCutOff;
+        public boolean isIsolated() {
+            return isIsolated;
         }
 
         @Override
-        public Duration patience() {
+        public Duration isolationTimeout() {
             return Duration.ofMillis(100);
         }
 
@@ -135,7 +135,7 @@ final class SubscriptionTest {
         }
 
         @Override
-        public void onChanged(Subscription subscription) {}
+        public void onSourcesChanged(Subscription subscription) {}
 
         @Override
         public void onEnded(Subscription subscription) {
@@ -148,12 +148,12 @@ final class SubscriptionTest {
         }
 
         @Override
-        public void onWaiting(boolean waits) {
+        public void onWaitingChanged(boolean waits) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public Future<?> signalAfter(long nanos, Runnable task) {
+        public Future<?> schedule(long nanos, Runnable task) {
             FutureTask<?> timer = new FutureTask<>(task, null);
             timers.add(timer);
             return timer;
@@ -168,7 +168,7 @@ final class SubscriptionTest {
         @Nullable Error problem;
 
         @Override
-        public boolean outlivesFailedPartitions() {
+        public boolean toleratesPartitionFailures() {
             return outlivesFailures;
         }
 
@@ -543,7 +543,7 @@ final class SubscriptionTest {
     void readFailure_isReportedAfterPrecedingEvents() {
         append(0, A);
         append(0, A);
-        log.damage(1, new IOException("of the test"));
+        log.corruptAt(1, new IOException("of the test"));
         open(100, partition(0, 0)).start();
         executor.runAll();
         assertThat(recorder.take())
@@ -568,7 +568,7 @@ final class SubscriptionTest {
     void end_withBufferedEvents_flushesThem() {
         append(0, A);
         append(0, A);
-        log.damage(1, new IOException("of the test"));
+        log.corruptAt(1, new IOException("of the test"));
         List<Subscription> self = new ArrayList<>();
         // End the subscription after one event is buffered and before the read fails.
         EventFilter ending =
@@ -664,13 +664,13 @@ final class SubscriptionTest {
         append(0, A);
         append(0, A);
         append(1, StreamId.of("größe"));
-        log.damage(1, new PartitionUnreachableException(0, "of the test"));
+        log.corruptAt(1, new PartitionUnreachableException(0, "of the test"));
         open(100, partition(0, 0), partition(1, 0)).start();
         executor.runAll();
         assertThat(recorder.take()).containsExactly("0:0/0", "1:1/0");
         owner.pass(500);
         assertThat(recorder.take()).isEmpty();
-        log.damage(Long.MAX_VALUE, new AssertionError());
+        log.corruptAt(Long.MAX_VALUE, new AssertionError());
         owner.pass(500);
         assertThat(recorder.take()).containsExactly("2:0/1", "caughtup 0=2 1=1");
     }
@@ -681,16 +681,16 @@ final class SubscriptionTest {
         append(0, A);
         append(0, A);
         append(1, StreamId.of("größe"));
-        log.damage(1, new IOException("of the test"));
+        log.corruptAt(1, new IOException("of the test"));
         Subscription subscription = open(100, partition(0, 0), partition(1, 0));
         subscription.start();
         executor.runAll();
         assertThat(recorder.take()).containsExactly("0:0/0", "1:1/0");
-        assertThat(subscription.readProblemOf(0)).isEqualTo("of the test");
-        log.damage(Long.MAX_VALUE, new AssertionError());
+        assertThat(subscription.lastReadError(0)).isEqualTo("of the test");
+        log.corruptAt(Long.MAX_VALUE, new AssertionError());
         owner.pass(500);
         assertThat(recorder.take()).containsExactly("2:0/1", "caughtup 0=2 1=1");
-        assertThat(subscription.readProblemOf(0)).isNull();
+        assertThat(subscription.lastReadError(0)).isNull();
     }
 
     @Test
@@ -719,7 +719,7 @@ final class SubscriptionTest {
         owner.pass(200);
         owner.pass(200);
         assertThat(owner.ended).isZero();
-        owner.hearsMajority = false;
+        owner.isMajorityReachable = false;
         owner.pass(200);
         owner.pass(200);
         assertThat(recorder.take()).endsWith(new Failure.NoLeader(0).toString());
@@ -829,7 +829,7 @@ final class SubscriptionTest {
         append(0, A);
         append(0, A);
         startInCluster(1, partition(0, 0));
-        owner.isCutOff = true;
+        owner.isIsolated = true;
 
         owner.pass(100);
         owner.pass(100);
@@ -886,7 +886,7 @@ final class SubscriptionTest {
     void changePartitions_clearsReadProblemOfRemovedPartition() {
         recorder.outlivesFailures = true;
         append(0, A);
-        log.damage(0, new IOException("of the test"));
+        log.corruptAt(0, new IOException("of the test"));
         Subscription subscription = open(100, partition(0, 0));
         subscription.start();
         executor.runAll();
@@ -894,7 +894,7 @@ final class SubscriptionTest {
         change(subscription, Map.of(1, 0L));
 
         assertThat(recorder.take()).containsExactly("caughtup 1=0");
-        assertThat(subscription.readProblemOf(0)).isNull();
+        assertThat(subscription.lastReadError(0)).isNull();
     }
 
     @Test

@@ -55,7 +55,7 @@ final class WatcherRegistryTest {
         final AtomicInteger failures = new AtomicInteger();
 
         @Override
-        public void onArrival() {
+        public void onEventsAvailable() {
             arrivals.incrementAndGet();
         }
 
@@ -180,13 +180,14 @@ final class WatcherRegistryTest {
         CountingWatcher other = new CountingWatcher();
         tails.add(PARTITION, name(A), waiting);
         tails.add(PARTITION, name(B), other);
-        log.damage(0, error ? new AssertionError("of the test") : new IOException("of the test"));
+        log.corruptAt(
+                0, error ? new AssertionError("of the test") : new IOException("of the test"));
         append(PARTITION, A);
         executor.runAll();
         assertThat(waiting.arrivals).hasValue(1);
         assertThat(other.arrivals).hasValue(1);
 
-        log.damage(Long.MAX_VALUE, new IOException("never"));
+        log.corruptAt(Long.MAX_VALUE, new IOException("never"));
         append(PARTITION, B);
         executor.runAll();
         assertThat(waiting.arrivals).hasValue(1);

@@ -13,11 +13,11 @@ public final class DataDirectoryOwnership {
     private DataDirectoryOwnership() {}
 
     /** Selects the data directory of this machine's server, if the settings are valid. */
-    public static void useForNewFiles(
+    public static void applyToNewFiles(
             HostEnvironment host, @Nullable Path configFile, Map<String, String> flags) {
         try {
             ServerConfig config = SettingsLoader.loadOffline(host, configFile, flags);
-            FileOwnership.useDataDirectory(config.settings().directory());
+            FileOwnership.setDataDirectory(config.settings().directory());
         } catch (SettingsException _) {
             // New files then get the owner of their parent directory.
         }

@@ -139,7 +139,7 @@ final class EnvironmentVariables {
                 .filter(setting -> setting.endsWith("_" + rest))
                 .findFirst()
                 .or(() ->
-                        SpellingSuggester.nearest(
+                        SpellingSuggester.closestMatch(
                                 ConfigOption.ENVIRONMENT_PREFIX + rest, settings));
     }
 }

@@ -216,7 +216,8 @@ final class SettingsBuilder {
      * file, so more buckets would mean more syncs for the same appends.
      */
     private int newBuckets() {
-        return get(ConfigOptions.THREADS_WRITE).orElse(BucketAgents.suiting(host.processors()));
+        return get(ConfigOptions.THREADS_WRITE)
+                .orElse(BucketAgents.defaultThreadCount(host.processors()));
     }
 
     /** Returns the writer thread count, reduced to divide an existing store's bucket count. */
@@ -225,8 +226,9 @@ final class SettingsBuilder {
         boolean exactly = get(ConfigOptions.BUCKET_COUNT).isPresent() || store.isEmpty();
         return chosen.isPresent() && exactly
                 ? chosen.get()
-                : BucketAgents.sharing(
-                        buckets(), chosen.orElse(BucketAgents.suiting(host.processors())));
+                : BucketAgents.balancedThreadCount(
+                        buckets(),
+                        chosen.orElse(BucketAgents.defaultThreadCount(host.processors())));
     }
 
     private <T> T get(ConfigOption<T> option) {

@@ -238,7 +238,7 @@ public final class SettingsLoader {
                         .filter(key -> key.startsWith(word + "."))
                         .collect(Collectors.joining(", "));
         return group.isEmpty()
-                ? SpellingSuggester.nearest(word, known)
+                ? SpellingSuggester.closestMatch(word, known)
                         .map(key -> "; did you mean " + key + "?")
                         .orElse("")
                 : "; this is a section with the settings " + group;

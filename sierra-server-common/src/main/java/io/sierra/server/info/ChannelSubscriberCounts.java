@@ -27,11 +27,11 @@ public final class ChannelSubscriberCounts {
         return List.copyOf(users.keySet());
     }
 
-    public int usersOf(ByteBuffer name) {
+    public int subscriberCount(ByteBuffer name) {
         return users.getOrDefault(name, 0);
     }
 
-    public int count() {
+    public int channelCount() {
         return users.size();
     }
 }

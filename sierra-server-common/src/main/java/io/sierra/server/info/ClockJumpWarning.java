@@ -15,13 +15,13 @@ public final class ClockJumpWarning {
     private ClockJumpWarning() {}
 
     /** Joins the warnings for the clock jumps of all nodes; null if there are none. Blocks. */
-    public static @Nullable String ofAll(Node local) {
+    public static @Nullable String formatAll(Node local) {
         Map<Integer, Long> jumpMillis = local.storeStatus().clockJumpMillisByNode();
         Cluster cluster = local.cluster();
         int ownNode = cluster == null ? -1 : cluster.nodeIndex();
         StringJoiner messages = new StringJoiner(". ");
         jumpMillis.forEach((node, millis) ->
-                messages.add(of(node == ownNode ? "this node" : "node " + node, millis)));
+                messages.add(format(node == ownNode ? "this node" : "node " + node, millis)));
         return jumpMillis.isEmpty() ? null : messages.toString();
     }
 
@@ -31,7 +31,7 @@ public final class ClockJumpWarning {
      * @param node such as {@code node 2} or {@code this node}
      * @param jumpMillis negative if the clock went back
      */
-    public static String of(String node, long jumpMillis) {
+    public static String format(String node, long jumpMillis) {
         long hours = TimeUnit.MILLISECONDS.toHours(Math.abs(jumpMillis));
         String cause =
                 jumpMillis < 0

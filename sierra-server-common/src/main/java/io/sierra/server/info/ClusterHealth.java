@@ -24,7 +24,7 @@ public record ClusterHealth(ClusterStatus status) {
 
     /** Returns true if every partition accepts appends, as far as the reporting node knows. */
     public boolean isServing() {
-        return status.waitsFor().isEmpty() && withoutLeader().isEmpty();
+        return status.waitsFor().isEmpty() && leaderlessPartitions().isEmpty();
     }
 
     /** Returns the value of INFO's {@code cluster_state}. */
@@ -32,35 +32,35 @@ public record ClusterHealth(ClusterStatus status) {
         if (!status.waitsFor().isEmpty()) {
             return "waiting";
         }
-        if (!isServing() || !quorums.withoutQuorum().isEmpty()) {
+        if (!isServing() || !quorums.partitionsWithoutQuorum().isEmpty()) {
             return "incomplete";
         }
         boolean isHealthy =
                 status.conflicts().isEmpty()
                         && !problems.hasCorruptReplica()
-                        && status.nodes().stream().allMatch(Member::takesPart);
+                        && status.nodes().stream().allMatch(Member::canParticipate);
         return isHealthy ? "ok" : "degraded";
     }
 
     /** Returns the partitions that a node leads, which is none if the node is down. */
-    public List<Partition> ledBy(int node) {
-        boolean isUp = nodesUp().contains(node);
+    public List<Partition> partitionsLedBy(int node) {
+        boolean isUp = liveNodes().contains(node);
         return partitions(partition -> isUp && partition.leader() == node);
     }
 
     /** Returns the partitions that reject appends because they have no live leader. */
-    public List<Partition> withoutLeader() {
-        Set<Integer> up = nodesUp();
+    public List<Partition> leaderlessPartitions() {
+        Set<Integer> up = liveNodes();
         return partitions(partition -> !up.contains(partition.leader()));
     }
 
     /** Returns the partitions that would lose their quorum if one more node failed. */
-    public List<Partition> withoutSpareNode() {
+    public List<Partition> partitionsAtMinQuorum() {
         return partitions(it -> ClusterNodes.lacksMajority(status, it, /* extraFailures= */ 1));
     }
 
     /** Returns the under-replicated partitions, as while a single node grows into a cluster. */
-    public List<Partition> withFewCopies() {
+    public List<Partition> underReplicatedPartitions() {
         return partitions(partition -> {
             int copies = partition.voters().size();
             return copies > 0 && copies < status.replicationFactor();
@@ -68,7 +68,7 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the partitions whose voters differ from their target placement. */
-    public List<Partition> toMove() {
+    public List<Partition> partitionsToReassign() {
         return partitions(partition ->
                 !partition.wanted().isEmpty()
                         && !partition.voters().isEmpty()
@@ -76,24 +76,24 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the nodes that must join before partitions move to the agreed new cluster size. */
-    public List<Integer> awaited() {
-        Set<Integer> up = nodesUp();
+    public List<Integer> nodesAwaitedForResize() {
+        Set<Integer> up = liveNodes();
         List<Integer> counts =
                 status.nodes().stream()
-                        .filter(Member::takesPart)
+                        .filter(Member::canParticipate)
                         .map(Member::wantedNodes)
                         .filter(count -> count > 0)
                         .distinct()
                         .toList();
         return counts.size() != 1 || counts.getFirst() == status.nodeCount()
                 ? List.of()
-                : ClusterNodes.afterResize(status, counts.getFirst()).stream()
+                : ClusterNodes.nodesAfterResize(status, counts.getFirst()).stream()
                         .filter(node -> !up.contains(node))
                         .toList();
     }
 
     /** Returns the nodes whose protocol version is older than the newest in the cluster. */
-    public List<Member> outdated() {
+    public List<Member> nodesOnOlderProtocol() {
         List<Member> reporting =
                 status.nodes().stream()
                         .filter(member -> member.isUp() && member.protocol() > 0)
@@ -103,11 +103,11 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the nodes whose configured node count or replication factor is not the cluster's. */
-    public List<Member> different() {
-        List<Integer> assigned = ClusterNodes.assigned(status);
+    public List<Member> nodesWithMismatchedSize() {
+        List<Integer> assigned = ClusterNodes.currentNodes(status);
         return status.nodes().stream()
                 .filter(member ->
-                        member.takesPart()
+                        member.canParticipate()
                                 && assigned.contains(member.index())
                                 && member.wantedNodes() > 0
                                 && (member.wantedNodes() != status.nodeCount()
@@ -116,24 +116,24 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the live nodes that hold no partition, and that no pending resize adds. */
-    public List<Member> unused() {
+    public List<Member> nodesWithoutPartitions() {
         int largest =
-                ClusterNodes.assigned(status).stream()
+                ClusterNodes.currentNodes(status).stream()
                         .map(node -> ClusterNodes.get(status, node))
-                        .filter(Member::takesPart)
+                        .filter(Member::canParticipate)
                         .mapToInt(Member::wantedNodes)
                         .reduce(status.nodeCount(), Math::max);
-        List<Integer> assigned = ClusterNodes.afterResize(status, largest);
+        List<Integer> assigned = ClusterNodes.nodesAfterResize(status, largest);
         Set<Integer> used =
                 status.partitions().stream()
                         .flatMap(partition ->
                                 partition.voters().isEmpty() // any node may hold it
-                                        ? nodesUp().stream()
+                                        ? liveNodes().stream()
                                         : partition.voters().stream())
                         .collect(Collectors.toSet());
         return status.nodes().stream()
                 .filter(member ->
-                        member.takesPart()
+                        member.canParticipate()
                                 && status.nodeCount() > 0
                                 && !assigned.contains(member.index())
                                 && !used.contains(member.index()))
@@ -141,15 +141,15 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the nodes that are due to receive partitions but are low on disk space. */
-    public List<Member> crowded() {
+    public List<Member> targetNodesLowOnDiskSpace() {
         Set<Integer> wanted =
-                toMove().stream()
+                partitionsToReassign().stream()
                         .flatMap(partition ->
                                 partition.wanted().stream()
                                         .filter(node -> !partition.voters().contains(node)))
                         .collect(Collectors.toSet());
         return status.nodes().stream()
-                .filter(member -> member.isUp() && diskSpaceOf(member).isScarce())
+                .filter(member -> member.isUp() && diskSpaceOf(member).isLow())
                 .filter(member -> wanted.contains(member.index()))
                 .toList();
     }
@@ -159,18 +159,18 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns true if all partitions accept appends and have their target placement. */
-    public boolean isSettled() {
+    public boolean isStable() {
         return isServing()
-                && toMove().isEmpty()
-                && different().isEmpty()
-                && withFewCopies().isEmpty();
+                && partitionsToReassign().isEmpty()
+                && nodesWithMismatchedSize().isEmpty()
+                && underReplicatedPartitions().isEmpty();
     }
 
     /**
      * Returns the nodes with clock skew, and by how many milliseconds each is ahead. The reference
      * is the median clock, or the slower of the two middle clocks.
      */
-    public SortedMap<Integer, Long> wrongClocks() {
+    public SortedMap<Integer, Long> clockSkewMillisByNode() {
         SortedMap<Integer, Long> ahead = new TreeMap<>();
         for (Member member : status.nodes()) {
             Long millis = member.clockAheadMillis();
@@ -188,15 +188,15 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the nodes that are up and take part in replication. */
-    public Set<Integer> nodesUp() {
+    public Set<Integer> liveNodes() {
         return status.nodes().stream()
-                .filter(Member::takesPart)
+                .filter(Member::canParticipate)
                 .map(Member::index)
                 .collect(Collectors.toSet());
     }
 
     /** Returns the partitions with a high average rate of leader changes since startup. */
-    public List<Partition> restless(long nowMillis) {
+    public List<Partition> partitionsWithLeaderChurn(long nowMillis) {
         long upMillis = nowMillis - ClusterNodes.get(status, status.nodeIndex()).upSinceMillis();
         long hours = Math.max(1, TimeUnit.MILLISECONDS.toHours(upMillis));
         return partitions(
@@ -206,11 +206,11 @@ public record ClusterHealth(ClusterStatus status) {
     /** Returns the most severe problem of each unhealthy partition, by partition id. */
     Map<Integer, String> problems(QuorumReport quorums, long nowMillis) {
         Map<Integer, String> problems = new HashMap<>();
-        quorums.unsettled(restless(nowMillis))
+        quorums.partitionsWithoutStableLeader(partitionsWithLeaderChurn(nowMillis))
                 .forEach(p -> problems.put(p.id(), "leader keeps changing"));
-        withFewCopies().forEach(p -> problems.put(p.id(), "too few copies"));
-        withoutLeader().forEach(p -> problems.put(p.id(), "no leader"));
-        for (Partition partition : quorums.withoutQuorum()) {
+        underReplicatedPartitions().forEach(p -> problems.put(p.id(), "too few copies"));
+        leaderlessPartitions().forEach(p -> problems.put(p.id(), "no leader"));
+        for (Partition partition : quorums.partitionsWithoutQuorum()) {
             boolean areDown = ClusterNodes.lacksMajority(status, partition, /* extraFailures= */ 0);
             problems.put(partition.id(), areDown ? "no majority of its nodes up" : "no quorum");
         }

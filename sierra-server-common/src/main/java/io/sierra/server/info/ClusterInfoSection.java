@@ -29,7 +29,7 @@ public final class ClusterInfoSection {
     private static final String NODE = "cluster_node_";
 
     /** Prefix of the INFO field that says why a node was rejected from the cluster. */
-    private static final String REFUSAL = "cluster_refusal_";
+    private static final String REJECTION = "cluster_refusal_";
 
     /** Prefix of the INFO field that says how many milliseconds a node's clock is ahead. */
     private static final String WRONG_CLOCK = "cluster_wrong_clock_";
@@ -65,13 +65,14 @@ public final class ClusterInfoSection {
     }
 
     private QuorumReport quorumsOf(ClusterStatus status) {
-        List<Partition> restless = new ClusterHealth(status).restless(System.currentTimeMillis());
+        List<Partition> restless =
+                new ClusterHealth(status).partitionsWithLeaderChurn(System.currentTimeMillis());
         Set<Integer> settled =
                 restless.stream()
                         .filter(it -> leaderChanges.recentChanges(it) < MIN_RECENT_CHANGES)
                         .map(Partition::id)
                         .collect(Collectors.toSet());
-        return new QuorumReport(status, node.availability().quorums(), settled);
+        return new QuorumReport(status, node.availability().quorumStates(), settled);
     }
 
     /**
@@ -87,7 +88,7 @@ public final class ClusterInfoSection {
         ClusterStatus status = cluster.status();
         ClusterHealth health = new ClusterHealth(status);
         QuorumReport quorums = quorumsOf(status);
-        List<DuplicateNodeProcess> duplicates = node.availability().duplicates();
+        List<DuplicateNodeProcess> duplicates = node.availability().duplicateProcesses();
         ReplicaProblems problems = new ReplicaProblems(node.availability().replicaProblems());
         out.field(THIS_NODE, status.nodeIndex());
         out.field("cluster_nodes", status.nodes().size());
@@ -95,19 +96,21 @@ public final class ClusterInfoSection {
         out.field(REPLICATION_FACTOR, status.replicationFactor());
         out.field("cluster_state", health.state(quorums, problems));
         out.field(WAITS_FOR, indexes(status.waitsFor()));
-        out.field("cluster_leaders_here", health.ledBy(status.nodeIndex()).size());
-        out.field("cluster_partitions_without_leader", health.withoutLeader().size());
-        out.field("cluster_partitions_without_majority", quorums.withoutQuorum().size());
-        out.field("cluster_partitions_to_move", health.toMove().size());
-        out.field("cluster_partitions_with_few_copies", health.withFewCopies().size());
+        out.field("cluster_leaders_here", health.partitionsLedBy(status.nodeIndex()).size());
+        out.field("cluster_partitions_without_leader", health.leaderlessPartitions().size());
+        out.field("cluster_partitions_without_majority", quorums.partitionsWithoutQuorum().size());
+        out.field("cluster_partitions_to_move", health.partitionsToReassign().size());
+        out.field("cluster_partitions_with_few_copies", health.underReplicatedPartitions().size());
         out.field(
                 "cluster_partitions_restless",
-                quorums.unsettled(health.restless(System.currentTimeMillis())).size());
+                quorums.partitionsWithoutStableLeader(
+                                health.partitionsWithLeaderChurn(System.currentTimeMillis()))
+                        .size());
         out.field(
                 "cluster_restart",
                 RestartReadiness.seenBy(status, problems)
-                        .unless(quorums, !duplicates.isEmpty())
-                        .unlessOffline(status, problems)
+                        .withQuorumAndDuplicateCheck(quorums, !duplicates.isEmpty())
+                        .withOfflineReplicaCheck(status, problems)
                         .inWords());
         if (!duplicates.isEmpty()) {
             out.field(
@@ -121,12 +124,13 @@ public final class ClusterInfoSection {
         Map<Integer, String> zones = cluster.topology().zones();
         out.field(
                 ZoneFailureTolerance.FIELD,
-                ZoneFailureTolerance.of(status, zones, health.nodesUp()));
+                ZoneFailureTolerance.describe(status, zones, health.liveNodes()));
         cells(out, cluster.topology().cells());
         warnings(out, duplicates);
         problems.writeFields(out::field);
         ReplicaCopyStatus.of(node, status).ifPresent(copy -> copy.writeFields(out::field));
-        health.wrongClocks().forEach((node, millis) -> out.field(WRONG_CLOCK + node, millis));
+        health.clockSkewMillisByNode()
+                .forEach((node, millis) -> out.field(WRONG_CLOCK + node, millis));
         status.conflicts()
                 .forEach(
                         conflict -> out.field(CONFLICT + conflict.partition(), describe(conflict)));
@@ -137,9 +141,9 @@ public final class ClusterInfoSection {
                     describe(member) + (zone.isEmpty() ? "" : ",zone=" + zone));
         }
         status.nodes().stream()
-                .filter(member -> !member.refusal().isEmpty())
-                .forEach(member -> out.field(REFUSAL + member.index(), member.refusal()));
-        ReplicaInventoryFields.write(node.availability().inventory(), out::field);
+                .filter(member -> !member.rejection().isEmpty())
+                .forEach(member -> out.field(REJECTION + member.index(), member.rejection()));
+        ReplicaInventoryFields.write(node.availability().logGapReport(), out::field);
     }
 
     private static void cells(InfoWriter out, CellLayout layout) {
@@ -169,8 +173,8 @@ public final class ClusterInfoSection {
 
     private void warnings(InfoWriter out, List<DuplicateNodeProcess> duplicates) {
         NodeAvailability availability = node.availability();
-        List<String> warnings = new ArrayList<>(List.of(availability.brokenLink()));
-        List<Integer> unconfirmed = availability.unconfirmedReplicas();
+        List<String> warnings = new ArrayList<>(List.of(availability.describeBrokenLink()));
+        List<Integer> unconfirmed = availability.possiblyStaleReplicas();
         if (!unconfirmed.isEmpty()) {
             out.field("cluster_unconfirmed_replicas", indexes(unconfirmed));
             warnings.add(
@@ -199,7 +203,7 @@ public final class ClusterInfoSection {
                 out.field(
                         PARTITION + partition.id(),
                         describe(partition)
-                                + quorums.fieldOf(partition)
+                                + quorums.infoSuffixOf(partition)
                                 + (problem == null ? "" : ",problem=" + problem));
             }
         }
@@ -247,7 +251,7 @@ public final class ClusterInfoSection {
                 + ",term="
                 + partition.term()
                 + ",confirmed_index="
-                + partition.confirmedIndex()
+                + partition.committedIndex()
                 + ",last_index="
                 + partition.lastIndex()
                 + ",voters="
@@ -285,7 +289,7 @@ public final class ClusterInfoSection {
                         memberOf(
                                 Integer.parseInt(index),
                                 fields,
-                                section.values.getOrDefault(REFUSAL + index, "")));
+                                section.values.getOrDefault(REJECTION + index, "")));
             } else if (name.startsWith(PARTITION)) {
                 partitions.add(
                         partitionOf(Integer.parseInt(name.substring(PARTITION.length())), fields));
@@ -308,7 +312,7 @@ public final class ClusterInfoSection {
                         conflicts));
     }
 
-    private static Member memberOf(int index, Fields fields, String refusal) {
+    private static Member memberOf(int index, Fields fields, String rejection) {
         return new Member(
                 index,
                 fields.text("state").equals("up"),
@@ -323,7 +327,7 @@ public final class ClusterInfoSection {
                 (int) fields.number("replication_factor"),
                 (int) fields.number("protocol"),
                 fields.numberOrNull("clock_ahead_ms"),
-                refusal,
+                rejection,
                 fields.numberOrNull("lag"));
     }
 

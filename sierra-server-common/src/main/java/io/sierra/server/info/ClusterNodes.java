@@ -17,24 +17,24 @@ public final class ClusterNodes {
         return status.nodes().stream()
                 .filter(member -> member.index() == index)
                 .findFirst()
-                .orElseGet(() -> Member.unseen(index));
+                .orElseGet(() -> Member.placeholder(index));
     }
 
     /** Returns true if the reporting node is fenced, so that its view may be outdated. */
     public static boolean isFenced(ClusterStatus status) {
-        return !get(status, status.nodeIndex()).refusal().isEmpty();
+        return !get(status, status.nodeIndex()).rejection().isEmpty();
     }
 
     /** Returns true if too few voters would take part after some further failures. */
     public static boolean lacksMajority(
             ClusterStatus status, ClusterStatus.Partition partition, int extraFailures) {
         List<Integer> voters = partition.voters();
-        long present = voters.stream().filter(node -> get(status, node).takesPart()).count();
+        long present = voters.stream().filter(node -> get(status, node).canParticipate()).count();
         return !voters.isEmpty() && 2 * (present - extraFailures) <= voters.size();
     }
 
     /** Returns the nodes of the agreed cluster, without the nodes that are joining or leaving. */
-    public static List<Integer> assigned(ClusterStatus status) {
+    public static List<Integer> currentNodes(ClusterStatus status) {
         Stream<Integer> withReplicas =
                 status.partitions().stream().flatMap(partition -> partition.wanted().stream());
         // With few partitions, a node may have no replica. An excluded node reports no target size.
@@ -50,7 +50,7 @@ public final class ClusterNodes {
     }
 
     /** Returns the nodes of the cluster after a resize. */
-    public static List<Integer> afterResize(ClusterStatus status, int nodeCount) {
-        return Topology.resized(assigned(status), nodeCount);
+    public static List<Integer> nodesAfterResize(ClusterStatus status, int nodeCount) {
+        return Topology.nodesAfterResize(currentNodes(status), nodeCount);
     }
 }

@@ -28,18 +28,18 @@ public final class EventLoopMetrics {
     }
 
     /** Counts an executed command. {@code failed} is true if its reply is an error. */
-    public void onFinished(int command, long nanos, boolean failed) {
+    public void onCommandFinished(int command, long nanos, boolean failed) {
         add(COMMANDS, 1);
         metricsOf(command).onFinished(nanos, failed);
     }
 
     /** Counts {@code count} successful calls of a command that took {@code nanosEach} each. */
-    public void onFinished(int command, int count, long nanosEach) {
+    public void onCommandFinished(int command, int count, long nanosEach) {
         add(COMMANDS, count);
         metricsOf(command).onFinished(count, nanosEach);
     }
 
-    public void onRejected(int command) {
+    public void onCommandRejected(int command) {
         add(COMMANDS, 1);
         metricsOf(command).onRejected();
     }
@@ -48,15 +48,15 @@ public final class EventLoopMetrics {
         add(COMMANDS, 1);
     }
 
-    public void onInput(long bytes) {
+    public void onBytesReceived(long bytes) {
         add(INPUT_BYTES, bytes);
     }
 
-    public void onOutput(long bytes) {
+    public void onBytesSent(long bytes) {
         add(OUTPUT_BYTES, bytes);
     }
 
-    public void onPushed(int events) {
+    public void onEventsPushed(int events) {
         add(PUSHED_EVENTS, events);
     }
 

@@ -55,12 +55,12 @@ public final class InfoReplyBuilder {
      * Returns the text of the named sections, ignoring case and unknown names. An empty collection
      * means {@code default}, and {@code all} or {@code everything} selects all sections.
      */
-    public String text(Collection<String> names) {
-        return text(names, /* includeStreamCount= */ true);
+    public String build(Collection<String> names) {
+        return build(names, /* includeStreamCount= */ true);
     }
 
     /** Returns the text of the named sections, with the stream count only if requested. */
-    public String text(Collection<String> names, boolean includeStreamCount) {
+    public String build(Collection<String> names, boolean includeStreamCount) {
         List<String> wanted = wanted(names);
         InfoWriter out = new InfoWriter();
         String title = "";
@@ -79,7 +79,7 @@ public final class InfoReplyBuilder {
     }
 
     /** Refreshes the values that the sections need, then calls {@code onReady} on any thread. */
-    public void prepare(Collection<String> names, Runnable onReady) {
+    public void refreshSections(Collection<String> names, Runnable onReady) {
         boolean isNeeded =
                 sections.stream()
                         .filter(s -> s.isAmong(wanted(names)))
@@ -100,12 +100,12 @@ public final class InfoReplyBuilder {
     /** Loads the JVM's management classes, which is slow, and starts tracking GC pauses. */
     public void warmUp() {
         GcPauseMonitor.ofThisProcess();
-        text(EVERYTHING);
+        build(EVERYTHING);
         streams.refresh(() -> {});
     }
 
     /** Returns the counter of the XADD trim options that were ignored. */
-    public IgnoredTrimOptionCounter untrimmed() {
+    public IgnoredTrimOptionCounter ignoredTrimOptionCounter() {
         return untrimmed;
     }
 

@@ -11,7 +11,7 @@ import io.sierra.cluster.status.ClusterStatus.Member;
  */
 public record NodeContactAddress(String address, String obstacle) {
 
-    public static NodeContactAddress plain(Member node) {
+    public static NodeContactAddress forPlaintext(Member node) {
         boolean isTls =
                 !node.tlsAddress().isEmpty() && node.tlsAddress().equals(node.clientAddress());
         return new NodeContactAddress(
@@ -19,7 +19,7 @@ public record NodeContactAddress(String address, String obstacle) {
     }
 
     /** Returns the contact for a tool that uses TLS. */
-    public static NodeContactAddress byTls(Member node) {
+    public static NodeContactAddress forTls(Member node) {
         return new NodeContactAddress(
                 node.tlsAddress(), node.tlsAddress().isEmpty() ? "no TLS address known" : "");
     }

@@ -45,27 +45,27 @@ public record QuorumReport(
     }
 
     /** Returns the suffix of a partition's line in {@code INFO}. */
-    public String fieldOf(Partition partition) {
-        return (isChecked() ? ",quorum=" + nameOf(partition) : "")
+    public String infoSuffixOf(Partition partition) {
+        return (hasReportedQuorums() ? ",quorum=" + quorumStateName(partition) : "")
                 + (settledLeaders.contains(partition.id()) ? SETTLED : "");
     }
 
     /** Returns those of the partitions whose leader the node does not report as settled. */
-    public List<Partition> unsettled(List<Partition> partitions) {
+    public List<Partition> partitionsWithoutStableLeader(List<Partition> partitions) {
         return partitions.stream().filter(it -> !settledLeaders.contains(it.id())).toList();
     }
 
-    public String nameOf(Partition partition) {
-        return of(partition).name().toLowerCase(Locale.ROOT);
+    public String quorumStateName(Partition partition) {
+        return quorumStateOf(partition).name().toLowerCase(Locale.ROOT);
     }
 
     /** Returns false if the quorums are only estimated from the indexes of the running nodes. */
-    public boolean isChecked() {
+    public boolean hasReportedQuorums() {
         return !quorums.isEmpty();
     }
 
-    public QuorumState of(Partition partition) {
-        if (isChecked()) {
+    public QuorumState quorumStateOf(Partition partition) {
+        if (hasReportedQuorums()) {
             return quorums.get(partition.id());
         }
         return ClusterNodes.lacksMajority(status, partition, /* extraFailures= */ 0)
@@ -74,7 +74,9 @@ public record QuorumReport(
     }
 
     /** Returns the partitions that cannot commit, even if they have a leader. */
-    public List<Partition> withoutQuorum() {
-        return status.partitions().stream().filter(it -> of(it) != QuorumState.PRESENT).toList();
+    public List<Partition> partitionsWithoutQuorum() {
+        return status.partitions().stream()
+                .filter(it -> quorumStateOf(it) != QuorumState.PRESENT)
+                .toList();
     }
 }

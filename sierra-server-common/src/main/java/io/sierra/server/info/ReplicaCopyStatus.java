@@ -50,7 +50,7 @@ public record ReplicaCopyStatus(
                         .toList();
         long entries =
                 joining.stream()
-                        .mapToLong(it -> Math.max(0, it.confirmedIndex() - it.lastIndex()))
+                        .mapToLong(it -> Math.max(0, it.committedIndex() - it.lastIndex()))
                         .sum();
         Long lagAsVoter = ClusterNodes.get(cluster, cluster.nodeIndex()).lag();
         if (lagAsVoter != null && reading.isActive()) {
@@ -153,7 +153,7 @@ public record ReplicaCopyStatus(
     }
 
     /** Parses an {@code INFO} reply; returns empty if the node reports no copy. */
-    public static Optional<ReplicaCopyStatus> in(String info) {
+    public static Optional<ReplicaCopyStatus> parse(String info) {
         Map<String, String> fields =
                 info.lines()
                         .filter(line -> line.startsWith(PREFIX) && line.contains(":"))

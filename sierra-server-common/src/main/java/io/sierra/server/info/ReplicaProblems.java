@@ -92,11 +92,11 @@ public final class ReplicaProblems {
     }
 
     public boolean hasCorruptReplica() {
-        return offlineByNode.keySet().stream().anyMatch(this::isCorrupt);
+        return offlineByNode.keySet().stream().anyMatch(this::hasCorruptReplicaOn);
     }
 
     /** Returns true if corruption has taken a replica on a node offline. */
-    public boolean isCorrupt(int node) {
+    public boolean hasCorruptReplicaOn(int node) {
         return of(node).stream()
                 .anyMatch(it -> it.knownRemedy().isPresent() && !it.partitions().isEmpty());
     }
@@ -111,7 +111,7 @@ public final class ReplicaProblems {
     }
 
     /** Returns why the restart of some node would cost a quorum; empty if none would. */
-    public String restartObstacle(ClusterStatus status) {
+    public String reasonRestartIsUnsafe(ClusterStatus status) {
         for (Partition partition : status.partitions()) {
             List<Integer> voters = votersOf(partition);
             for (int node : voters) {
@@ -138,7 +138,7 @@ public final class ReplicaProblems {
     private long onlineWithout(ClusterStatus status, Partition partition, int stopped) {
         return votersOf(partition).stream()
                 .filter(node -> node != stopped && !isOffline(node, partition.id()))
-                .filter(node -> ClusterNodes.get(status, node).takesPart())
+                .filter(node -> ClusterNodes.get(status, node).canParticipate())
                 .count();
     }
 

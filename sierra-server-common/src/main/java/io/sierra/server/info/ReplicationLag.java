@@ -15,8 +15,8 @@ public final class ReplicationLag {
     private ReplicationLag() {}
 
     /** Returns the lag by node index, given the cluster status that each node reported. */
-    public static Map<Integer, Long> of(Collection<ClusterStatus> reports) {
-        Map<Integer, Long> confirmed = confirmed(reports);
+    public static Map<Integer, Long> lagByNode(Collection<ClusterStatus> reports) {
+        Map<Integer, Long> confirmed = highestCommittedIndexes(reports);
         Map<Integer, Long> lag = new TreeMap<>();
         for (ClusterStatus report : reports) {
             long missing = 0;
@@ -32,11 +32,11 @@ public final class ReplicationLag {
     }
 
     /** Returns the highest commit index that any node reported, by partition id. */
-    public static Map<Integer, Long> confirmed(Collection<ClusterStatus> reports) {
+    public static Map<Integer, Long> highestCommittedIndexes(Collection<ClusterStatus> reports) {
         Map<Integer, Long> confirmed = new HashMap<>();
         for (ClusterStatus report : reports) {
             report.partitions()
-                    .forEach(p -> confirmed.merge(p.id(), p.confirmedIndex(), Math::max));
+                    .forEach(p -> confirmed.merge(p.id(), p.committedIndex(), Math::max));
         }
         return confirmed;
     }

@@ -37,12 +37,15 @@ public record RestartReadiness(Answer answer, String reason) {
             this.word = word;
         }
 
-        public String word() {
+        public String label() {
             return word;
         }
     }
 
-    /** Ignores the lag of nodes with offline replicas, which {@link #unlessOffline} covers. */
+    /**
+     * Ignores the lag of nodes with offline replicas, which {@link #withOfflineReplicaCheck}
+     * covers.
+     */
     static RestartReadiness seenBy(ClusterStatus status, ReplicaProblems problems) {
         RestartReadiness decided = decideLocally(status);
         if (decided != null) {
@@ -58,11 +61,11 @@ public record RestartReadiness(Answer answer, String reason) {
     /** Checks the lag that {@code members} have last reported to the node of {@code status}. */
     private static RestartReadiness lagInHeartbeats(
             ClusterStatus status, List<ClusterStatus.Member> members, ReplicaProblems problems) {
-        boolean isBlocked = !problems.restartObstacle(status).isEmpty();
+        boolean isBlocked = !problems.reasonRestartIsUnsafe(status).isEmpty();
         for (ClusterStatus.Member member : members) {
             Long lag = member.lag();
             boolean isOffline = isBlocked && problems.hasOfflineReplica(member.index());
-            if (member.takesPart() && !isOffline && (lag == null || lag > 0)) {
+            if (member.canParticipate() && !isOffline && (lag == null || lag > 0)) {
                 return new RestartReadiness(
                         Answer.LAGS,
                         (lag == null ? "the lag of node %d is not known" : "node %d lags")
@@ -82,7 +85,8 @@ public record RestartReadiness(Answer answer, String reason) {
      * @param rejections the errors of the nodes that rejected the status request
      * @param unverified the nodes that could not be asked without credentials; their heartbeats to
      *     the first node count instead
-     * @param problems names the offline replicas, which are left to {@link #unlessOffline}
+     * @param problems names the offline replicas, which are left to {@link
+     *     #withOfflineReplicaCheck}
      */
     public static RestartReadiness of(
             List<ClusterStatus> before,
@@ -105,7 +109,7 @@ public record RestartReadiness(Answer answer, String reason) {
         }
         Set<Integer> voters = new TreeSet<>();
         firstReport.partitions().forEach(partition -> voters.addAll(partition.voters()));
-        Set<Integer> up = new ClusterHealth(firstReport).nodesUp();
+        Set<Integer> up = new ClusterHealth(firstReport).liveNodes();
         List<ClusterStatus.Member> unasked = new ArrayList<>();
         for (int node : voters) {
             ClusterStatus answer = answers.get(node);
@@ -129,7 +133,7 @@ public record RestartReadiness(Answer answer, String reason) {
                         : new RestartReadiness(
                                 Answer.UNKNOWN, "node %d: %s".formatted(node, contact.obstacle()));
             }
-            if (unwritable.contains(node) && !problems.isCorrupt(node)) {
+            if (unwritable.contains(node) && !problems.hasCorruptReplicaOn(node)) {
                 return new RestartReadiness(
                         Answer.WAIT, "node %d cannot write to its disk".formatted(node));
             }
@@ -141,14 +145,16 @@ public record RestartReadiness(Answer answer, String reason) {
     }
 
     /** Returns this result, unless an offline replica leaves a partition without a spare voter. */
-    public RestartReadiness unlessOffline(ClusterStatus status, ReplicaProblems problems) {
-        String obstacle = answer == Answer.READY ? problems.restartObstacle(status) : "";
+    public RestartReadiness withOfflineReplicaCheck(
+            ClusterStatus status, ReplicaProblems problems) {
+        String obstacle = answer == Answer.READY ? problems.reasonRestartIsUnsafe(status) : "";
         return obstacle.isEmpty() ? this : new RestartReadiness(Answer.WAIT, obstacle);
     }
 
     /** Returns this result, unless a node reports an obstacle beside its cluster status. */
-    public RestartReadiness unless(QuorumReport quorums, boolean hasDuplicates) {
-        List<Partition> stalled = quorums.withoutQuorum();
+    public RestartReadiness withQuorumAndDuplicateCheck(
+            QuorumReport quorums, boolean hasDuplicates) {
+        List<Partition> stalled = quorums.partitionsWithoutQuorum();
         if (answer != Answer.READY || (stalled.isEmpty() && !hasDuplicates)) {
             return this;
         }
@@ -179,7 +185,8 @@ public record RestartReadiness(Answer answer, String reason) {
     private static String obstacleSeenBy(ClusterStatus answer, ReplicaProblems problems) {
         ClusterHealth health = new ClusterHealth(answer);
         if (!health.isServing()) {
-            return "partition %d has no leader".formatted(health.withoutLeader().getFirst().id());
+            return "partition %d has no leader"
+                    .formatted(health.leaderlessPartitions().getFirst().id());
         }
         if (!answer.conflicts().isEmpty()) {
             return "node %d has events that conflict with the other replicas"
@@ -193,13 +200,13 @@ public record RestartReadiness(Answer answer, String reason) {
                         .formatted(answer.nodeIndex(), partition.id());
             }
         }
-        List<Partition> critical = health.withoutSpareNode();
+        List<Partition> critical = health.partitionsAtMinQuorum();
         if (critical.isEmpty()) {
             return "";
         }
         Partition first = critical.getFirst();
         return first.voters().stream()
-                .filter(node -> !health.nodesUp().contains(node))
+                .filter(node -> !health.liveNodes().contains(node))
                 .findFirst()
                 .map(node ->
                         answer.nodes().stream().anyMatch(m -> m.index() == node && m.isUp())
@@ -214,14 +221,14 @@ public record RestartReadiness(Answer answer, String reason) {
             ClusterStatus firstReport,
             Map<Integer, ClusterStatus> answers,
             ReplicaProblems problems) {
-        Map<Integer, Long> confirmed = ReplicationLag.confirmed(before);
+        Map<Integer, Long> confirmed = ReplicationLag.highestCommittedIndexes(before);
         for (Partition partition : firstReport.partitions()) {
             for (int node : partition.voters()) {
                 ClusterStatus answer = answers.get(node);
                 if (answer != null && !problems.isOffline(node, partition.id())) {
                     Partition replica = answer.partitions().get(partition.id());
                     // Uncommitted entries may be left over from an earlier leader.
-                    long copied = Math.min(replica.lastIndex(), replica.confirmedIndex());
+                    long copied = Math.min(replica.lastIndex(), replica.committedIndex());
                     if (copied < confirmed.getOrDefault(partition.id(), 0L)) {
                         return new RestartReadiness(Answer.LAGS, "node %d lags".formatted(node));
                     }

@@ -39,19 +39,19 @@ public enum RestoreStatus {
     private boolean appliesTo(RestoreState state) {
         return switch (this) {
             case AWAITS_REPLICAS -> state.awaitsReplicas();
-            case HOLDS_DEADLINES -> state.holdsDeadlines();
+            case HOLDS_DEADLINES -> state.areOldDeadlinesPaused();
             case SEALED -> state.isSealed();
         };
     }
 
     /** Returns the states that a reply to {@code INFO persistence} reports. */
-    public static List<RestoreStatus> in(String info) {
+    public static List<RestoreStatus> parse(String info) {
         return Stream.of(values())
                 .filter(status -> info.lines().anyMatch((status.field + ":1")::equals))
                 .toList();
     }
 
-    public String field() {
+    public String infoField() {
         return field;
     }
 

@@ -83,7 +83,10 @@ final class RuntimeInfoSections {
     }
 
     private static String describe(Share share) {
-        return "kind=" + share.kind().name().toLowerCase(Locale.ROOT) + ",limit=" + share.bytes();
+        return "kind="
+                + share.kind().name().toLowerCase(Locale.ROOT)
+                + ",limit="
+                + share.limitBytes();
     }
 
     void cpu(InfoWriter out) {

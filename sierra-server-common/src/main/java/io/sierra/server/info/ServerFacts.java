@@ -28,7 +28,7 @@ public record ServerFacts(
 
     private static final int RUN_ID_BYTES = 20;
 
-    public static ServerFacts ofStart(
+    public static ServerFacts create(
             IntSupplier tcpPort, boolean requiresTls, int maxConnections, String ioModel) {
         byte[] runId = new byte[RUN_ID_BYTES];
         new SecureRandom().nextBytes(runId);

@@ -28,7 +28,7 @@ public final class ServerMetrics {
     private final AtomicInteger connected = new AtomicInteger();
     private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
     private final LongAdder accepted = new LongAdder();
-    private final LongAdder refused = new LongAdder();
+    private final LongAdder rejectedConnections = new LongAdder();
     private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
     private final ChannelSubscriberCounts channels = new ChannelSubscriberCounts();
     private final ChannelSubscriberCounts patterns = new ChannelSubscriberCounts();
@@ -56,31 +56,31 @@ public final class ServerMetrics {
     }
 
     /** Returns the number of active subscriptions. */
-    public int subscriptions() {
+    public int subscriptionCount() {
         return subscriptions.getAsInt();
     }
 
-    public EventLoopMetrics loop(int index) {
+    public EventLoopMetrics eventLoopMetrics(int index) {
         return loops.get(index);
     }
 
     /** Counts a new connection. Returns false if {@code limit} connections are already open. */
-    public boolean tryConnect(int limit) {
+    public boolean tryAdmitConnection(int limit) {
         accepted.increment();
         if (connected.incrementAndGet() <= limit) {
             return true;
         }
         connected.decrementAndGet();
-        refused.increment();
+        rejectedConnections.increment();
         return false;
     }
 
-    /** Counts the closing of a connection that {@link #tryConnect} admitted. */
+    /** Counts the closing of a connection that {@link #tryAdmitConnection} admitted. */
     public void onDisconnected() {
         connected.decrementAndGet();
     }
 
-    public int connected() {
+    public int openConnectionCount() {
         return connected.get();
     }
 
@@ -98,7 +98,7 @@ public final class ServerMetrics {
     }
 
     /** Returns the number of connections that wait in a blocking read. */
-    public int blocked() {
+    public int blockedClientCount() {
         return blocked.size();
     }
 
@@ -111,17 +111,17 @@ public final class ServerMetrics {
         }
     }
 
-    public ChannelSubscriberCounts channels() {
+    public ChannelSubscriberCounts channelSubscribers() {
         return channels;
     }
 
-    public ChannelSubscriberCounts patterns() {
+    public ChannelSubscriberCounts patternSubscribers() {
         return patterns;
     }
 
     /** Updates the commands per second. Called by one thread every second. */
-    public void onSecond() {
-        long now = commands();
+    public void onTick() {
+        long now = totalCommandCount();
         commandsPerSecond = now - commandsAtLastTick;
         commandsAtLastTick = now;
     }
@@ -133,17 +133,17 @@ public final class ServerMetrics {
     }
 
     /** Returns the number of connections since startup, including rejected connections. */
-    public long accepted() {
+    public long totalConnectionCount() {
         return accepted.sum();
     }
 
     /** Returns the number of connections rejected because of the connection limit. */
-    public long refused() {
-        return refused.sum();
+    public long rejectedConnectionCount() {
+        return rejectedConnections.sum();
     }
 
     /** Returns the number of commands since startup, including unknown commands. */
-    public long commands() {
+    public long totalCommandCount() {
         return loops.stream().mapToLong(EventLoopMetrics::commands).sum();
     }
 

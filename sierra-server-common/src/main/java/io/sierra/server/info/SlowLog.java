@@ -56,16 +56,18 @@ public final class SlowLog {
             String clientAddress,
             String clientName) {}
 
-    /** Creates an empty log; see {@link #slowerThanMicros(long)} and {@link #maxLength(int)}. */
+    /**
+     * Creates an empty log; see {@link #setSlowerThanMicros(long)} and {@link #setMaxLength(int)}.
+     */
     public SlowLog(Clock clock, long slowerThanMicros, int maxLength) {
-        this(clock, slowerThanMicros, maxLength, Share.SLOW_LOG.bytes());
+        this(clock, slowerThanMicros, maxLength, Share.SLOW_LOG.limitBytes());
     }
 
     SlowLog(Clock clock, long slowerThanMicros, int maxLength, long maxBytes) {
         this.maxBytes = maxBytes;
         this.clock = clock;
-        slowerThanMicros(slowerThanMicros);
-        maxLength(maxLength);
+        setSlowerThanMicros(slowerThanMicros);
+        setMaxLength(maxLength);
     }
 
     public boolean isSlow(long nanos) {
@@ -77,11 +79,11 @@ public final class SlowLog {
      * Truncates a request to the arguments that an entry shows. Callers retain only the result
      * while the command runs, so that the log does not keep further arguments in memory.
      */
-    public static Arguments shownOf(Arguments request) {
+    public static Arguments truncateArguments(Arguments request) {
         int more = request.count() - MAX_ARGUMENTS + 1;
         return more <= 1
                 ? request
-                : request.cut(MAX_ARGUMENTS - 1, "... (" + more + " more arguments)");
+                : request.truncate(MAX_ARGUMENTS - 1, "... (" + more + " more arguments)");
     }
 
     /** Adds a command; the oldest one is removed if the log is full. */
@@ -92,7 +94,7 @@ public final class SlowLog {
                         nextId++,
                         TimeUnit.MILLISECONDS.toSeconds(clock.millis()),
                         TimeUnit.NANOSECONDS.toMicros(nanos),
-                        truncate(shownOf(request)),
+                        truncate(truncateArguments(request)),
                         clientAddress,
                         clientName));
         heldBytes += bytesOf(entries.getFirst());
@@ -117,7 +119,7 @@ public final class SlowLog {
     }
 
     /** Sets the inclusive threshold. 0 logs every command, and a negative value logs none. */
-    public void slowerThanMicros(long micros) {
+    public void setSlowerThanMicros(long micros) {
         slowerThanMicros = micros;
     }
 
@@ -126,7 +128,7 @@ public final class SlowLog {
     }
 
     /** Sets the maximum number of entries, from 0 to {@value #MAX_LENGTH}. */
-    public synchronized void maxLength(int length) {
+    public synchronized void setMaxLength(int length) {
         maxLength = length;
         trim();
     }

@@ -59,7 +59,9 @@ final class StoreInfoSections {
         out.field("partition_key_rule", node.keyRule().name().toLowerCase(Locale.ROOT));
         out.field("events", Math.max(0, sequenceCount() - streams.lastAbsent()));
         out.field("partitions_failed", failedPartitions());
-        out.field("partitions_unreachable", KnownPartitionEndsCheck.unknown(node).count());
+        out.field(
+                "partitions_unreachable",
+                KnownPartitionEndsCheck.partitionsWithUnknownEnd(node).count());
         disk(out, status);
         deadlines(out);
         scrub(out);
@@ -68,7 +70,9 @@ final class StoreInfoSections {
         out.field("erase_delay_ms", node.storeStatus().eraseDelayMillis());
         out.field("retention_enabled", node.features().contains(FormatFeatures.EXPIRED) ? 1 : 0);
         SegmentAges ages = node.storeStatus().segmentAges();
-        out.field("retention_clock_jump_ms", ages == null ? 0 : ages.watch().jumpMillis());
+        out.field(
+                "retention_clock_jump_ms",
+                ages == null ? 0 : ages.clockJumpDetector().jumpMillis());
         RestoreStatus.write(out, node.restoreState());
         compression(out, node.storeStatus().compressionStatus());
         archive(out, node.storeStatus().archiveStatus());
@@ -123,14 +127,15 @@ final class StoreInfoSections {
     }
 
     private static void backups(InfoWriter out, BackupTimestampFiles times) {
-        out.field("last_backup_time", times.last().map(Instant::getEpochSecond).orElse(0L));
+        out.field(
+                "last_backup_time", times.lastBackupTime().map(Instant::getEpochSecond).orElse(0L));
         for (BackupKind kind : BackupKind.values()) {
-            times.last(kind)
+            times.lastBackupTime(kind)
                     .ifPresent(time ->
                             out.field("backup_time_" + kind.label(), time.getEpochSecond()));
         }
-        if (times.last(BackupKind.CONTINUOUS).isPresent()) {
-            out.field("backup_interval_ms", times.interval().toMillis());
+        if (times.lastBackupTime(BackupKind.CONTINUOUS).isPresent()) {
+            out.field("backup_interval_ms", times.continuousBackupInterval().toMillis());
         }
     }
 
@@ -193,7 +198,7 @@ final class StoreInfoSections {
     private long sequenceCount(int partition) {
         long watermark = node.reader().watermark(partition);
         SequenceJumps jumps = node.reader().cachedJumps(partition);
-        return jumps == null ? 0 : jumps.countBefore(watermark);
+        return jumps == null ? 0 : jumps.countSequencesBefore(watermark);
     }
 
     private String stateOf(int partition) {

@@ -47,7 +47,7 @@ public final class TrafficHistory {
         Map<String, CommandMetrics.Totals> commands = metrics.commandTotals();
         return new Counts(
                 eventCount,
-                metrics.commands(),
+                metrics.totalCommandCount(),
                 latencies(commands, APPENDS),
                 latencies(commands, READS));
     }

@@ -16,10 +16,10 @@ final class TrafficInfoSections {
     }
 
     void clients(InfoWriter out) {
-        out.field("connected_clients", metrics.connected());
+        out.field("connected_clients", metrics.openConnectionCount());
         out.field("maxclients", facts.maxConnections());
-        out.field("blocked_clients", metrics.blocked());
-        out.field("subscriptions", metrics.subscriptions());
+        out.field("blocked_clients", metrics.blockedClientCount());
+        out.field("subscriptions", metrics.subscriptionCount());
     }
 
     void memory(InfoWriter out) {
@@ -28,20 +28,20 @@ final class TrafficInfoSections {
     }
 
     void stats(InfoWriter out) {
-        out.field("total_connections_received", metrics.accepted());
-        out.field("total_commands_processed", metrics.commands());
+        out.field("total_connections_received", metrics.totalConnectionCount());
+        out.field("total_commands_processed", metrics.totalCommandCount());
         out.field("instantaneous_ops_per_sec", metrics.commandsPerSecond());
         out.field("total_net_input_bytes", metrics.inputBytes());
         out.field("total_net_output_bytes", metrics.outputBytes());
-        out.field("rejected_connections", metrics.refused());
+        out.field("rejected_connections", metrics.rejectedConnectionCount());
         out.field("expired_keys", 0);
         out.field("evicted_keys", 0);
         out.field("keyspace_hits", 0);
         out.field("keyspace_misses", 0);
         out.field("read_cache_hits", metrics.readCacheHits());
         out.field("read_cache_misses", metrics.readCacheMisses());
-        out.field("pubsub_channels", metrics.channels().count());
-        out.field("pubsub_patterns", metrics.patterns().count());
+        out.field("pubsub_channels", metrics.channelSubscribers().channelCount());
+        out.field("pubsub_patterns", metrics.patternSubscribers().channelCount());
         out.field(
                 "total_error_replies",
                 metrics.errors().values().stream().mapToLong(Long::longValue).sum());

@@ -22,14 +22,15 @@ public final class ZoneFailureTolerance {
     private ZoneFailureTolerance() {}
 
     /** Returns {@code yes}, or {@code no} and a reason, for the current voters and live nodes. */
-    public static String of(ClusterStatus status, Map<Integer, String> zones, Set<Integer> up) {
+    public static String describe(
+            ClusterStatus status, Map<Integer, String> zones, Set<Integer> up) {
         int wanted = ClusterNodes.get(status, status.nodeIndex()).wantedNodes();
         SortedMap<Integer, String> relevant = new TreeMap<>();
         Stream.concat(
-                        ClusterNodes.assigned(status).stream(),
-                        ClusterNodes.afterResize(status, wanted).stream().filter(up::contains))
+                        ClusterNodes.currentNodes(status).stream(),
+                        ClusterNodes.nodesAfterResize(status, wanted).stream().filter(up::contains))
                 .forEach(node -> relevant.put(node, zones.getOrDefault(node, "")));
-        String planned = of(new Step(status.replicationFactor(), relevant));
+        String planned = describe(new Step(status.replicationFactor(), relevant));
         if (!planned.equals("yes")) {
             return planned;
         }
@@ -56,7 +57,7 @@ public final class ZoneFailureTolerance {
     }
 
     /** Returns the verdict for a cluster whose nodes are all up and whose moves are complete. */
-    public static String of(Step step) {
+    public static String describe(Step step) {
         List<Integer> without =
                 step.zones().entrySet().stream()
                         .filter(node -> node.getValue().isEmpty())
@@ -75,9 +76,9 @@ public final class ZoneFailureTolerance {
         if (step.replicationFactor() < MINIMUM) {
             return "no, replication.factor is less than 3";
         }
-        return 2 * step.zoneLimit() < step.replicationFactor()
+        return 2 * step.maxReplicasPerZone() < step.replicationFactor()
                 ? "yes"
                 : "no, one zone must hold %d of the %d replicas of a partition"
-                        .formatted(step.zoneLimit(), step.replicationFactor());
+                        .formatted(step.maxReplicasPerZone(), step.replicationFactor());
     }
 }

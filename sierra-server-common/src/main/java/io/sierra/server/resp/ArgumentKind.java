@@ -49,7 +49,7 @@ public enum ArgumentKind {
         return this == NUMBER || this == BIG_NUMBER;
     }
 
-    public boolean canBeName() {
+    public boolean canBeCommandName() {
         return isText() || this == BIG_NUMBER;
     }
 }

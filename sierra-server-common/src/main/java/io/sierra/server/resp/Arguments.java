@@ -24,7 +24,7 @@ public final class Arguments {
 
     private int count;
     private boolean isCut;
-    private @Nullable String refusal;
+    private @Nullable String rejection;
 
     Arguments(int expectedCount) {
         values = new byte[Math.min(expectedCount, INITIAL_CAPACITY)][];
@@ -47,10 +47,10 @@ public final class Arguments {
         return request;
     }
 
-    /** Creates the placeholder of a discarded request, which is answered with {@code refusal}. */
-    public static Arguments refused(String refusal) {
+    /** Creates the placeholder of a discarded request, which is answered with {@code rejection}. */
+    public static Arguments rejected(String rejection) {
         Arguments request = new Arguments(0);
-        request.refuse(refusal);
+        request.reject(rejection);
         return request;
     }
 
@@ -110,7 +110,7 @@ public final class Arguments {
     }
 
     /** Returns true if the element is text equal to the upper-case keyword, ignoring ASCII case. */
-    public boolean is(int index, String keyword) {
+    public boolean isKeyword(int index, String keyword) {
         return equalsIgnoringCase(bytes(index), keyword) && kind(index).isText();
     }
 
@@ -118,12 +118,12 @@ public final class Arguments {
      * Returns the error for a well-formed request that the decoder discarded, for example for
      * exceeding a size limit. Returns null for an ordinary request.
      */
-    public @Nullable String refusal() {
-        return refusal;
+    public @Nullable String rejection() {
+        return rejection;
     }
 
     /** Returns the elements from index {@code first} as a separate request. */
-    public Arguments from(int first) {
+    public Arguments sliceFrom(int first) {
         Arguments rest = new Arguments(count - first);
         for (int i = first; i < count; i++) {
             rest.add(kind(i), values[i]);
@@ -132,7 +132,7 @@ public final class Arguments {
     }
 
     /** Returns the first {@code length} elements, plus a placeholder for the rest. */
-    public Arguments cut(int length, String placeholder) {
+    public Arguments truncate(int length, String placeholder) {
         Arguments shorter = new Arguments(length + 1);
         for (int i = 0; i < length; i++) {
             shorter.add(values[i]);
@@ -142,8 +142,8 @@ public final class Arguments {
         return shorter;
     }
 
-    /** Returns true if the last element is the placeholder of {@link #cut}. */
-    public boolean isCut() {
+    /** Returns true if the last element is the placeholder of {@link #truncate}. */
+    public boolean isTruncated() {
         return isCut;
     }
 
@@ -161,8 +161,8 @@ public final class Arguments {
         values[count++] = value;
     }
 
-    void refuse(String text) {
-        refusal = text;
+    void reject(String text) {
+        rejection = text;
         values = new byte[][] {};
         kinds = null;
         count = 0;

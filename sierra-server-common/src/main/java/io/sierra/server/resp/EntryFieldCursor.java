@@ -171,11 +171,11 @@ final class EntryFieldCursor {
         if (byteAt(position) == END) {
             return null;
         }
-        int end = document.endOfMember(window, position - windowStart);
+        int end = document.endOfNestedValue(window, position - windowStart);
         if (end >= 0) {
             end += windowStart;
         } else if (stored != null) {
-            end = document.endOfMember(stored, position);
+            end = document.endOfNestedValue(stored, position);
         }
         return end < 0 ? null : new Field(position, end, end - position);
     }

@@ -56,14 +56,15 @@ public final class EntryFieldsCodec {
         if (!isEntry(event) || event.metadataLengthBytes() > 0) {
             return false;
         }
-        if (event.payloadLengthBytes() >= Math.min(out.longFromBytes(), MAX_COPIED_BYTES)) {
+        if (event.payloadLengthBytes()
+                >= Math.min(out.streamingThresholdBytes(), MAX_COPIED_BYTES)) {
             return StreamedEntryFields.write(event.keepPayload(), out);
         }
         byte[] payload = payloadOf(event);
         List<byte[]> fields = decode(payload);
         if (fields != null) {
-            out.arrayHeader(fields.size());
-            fields.forEach(out::bulk);
+            out.writeArrayHeader(fields.size());
+            fields.forEach(out::writeBulkString);
         }
         return fields != null;
     }

@@ -243,7 +243,7 @@ public final class ErrorReplies {
      *
      * @param text the error that the command would return outside a transaction
      */
-    public static String besideStored(String text) {
+    public static String afterCommittedTransaction(String text) {
         int codeEnd = text.indexOf(' ');
         String code = text.substring(0, codeEnd);
         String reason = NOTHING_DONE.matcher(text.substring(codeEnd + 1)).replaceFirst("");
@@ -253,7 +253,7 @@ public final class ErrorReplies {
     }
 
     /** Replaces the cause of a {@code TRYAGAIN} error, which on a fenced node is the fence. */
-    public static String onFencedNode(String text) {
+    public static String forFencedNode(String text) {
         return TRY_AGAIN
                 .matcher(text)
                 .replaceFirst(

@@ -105,7 +105,7 @@ final class EventMapEncoder {
 
     /**
      * Writes the four-entry map of each event of a transaction, with names as in {@link
-     * RespWriter#name}.
+     * RespWriter#writeName}.
      */
     void writeAppended(List<AppendedEvent> events, RespWriter writer) {
         AsciiArray out = AsciiArray.ofThread();

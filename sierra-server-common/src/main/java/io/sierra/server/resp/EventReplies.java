@@ -45,7 +45,7 @@ public final class EventReplies {
      * @param leader the index of the partition's leader if that is another node, so that the client
      *     can send its next appends there; otherwise {@link #NO_LEADER}
      */
-    public static void answer(
+    public static void writeAppendReply(
             Command.Write command, Appended result, int leader, RespWriter writer) {
         int more = leader == NO_LEADER ? 0 : 1;
         switch (command) {
@@ -58,71 +58,71 @@ public final class EventReplies {
     }
 
     private static void appended(Appended result, int moreKeys, RespWriter writer) {
-        writer.mapHeader(6 + moreKeys);
+        writer.writeMapHeader(6 + moreKeys);
         EventMapEncoder.of(writer.version()).writePosition(result, writer);
     }
 
     /** Writes the reply to EMAPPEND, a map of 5 entries that ends with the array of events. */
     private static void appendedMany(Appended result, int moreKeys, RespWriter writer) {
         int count = result.events().size();
-        writer.mapHeader(5 + moreKeys);
-        writer.key(PARTITION_KEY);
+        writer.writeMapHeader(5 + moreKeys);
+        writer.writeKey(PARTITION_KEY);
         writeKey(result, writer);
         entry(PARTITION_ID, result.partitionId(), writer);
         entry(FIRST_PARTITION_SEQUENCE, result.firstPartitionSequence(), writer);
         entry(LAST_PARTITION_SEQUENCE, result.firstPartitionSequence() + count - 1, writer);
-        writer.key(EVENTS);
-        writer.arrayHeader(count);
+        writer.writeKey(EVENTS);
+        writer.writeArrayHeader(count);
         EventMapEncoder.of(writer.version()).writeAppended(result.events(), writer);
     }
 
     /** Writes an event as the map that EGET, scans and subscriptions return. */
-    public static void event(EventView event, RespWriter writer) {
+    public static void writeEvent(EventView event, RespWriter writer) {
         EventMapEncoder.of(writer.version()).write(event, writer);
     }
 
     /** Writes an event as a map, or as an array of the selected fields. */
-    public static void event(EventView event, EventReplyFormat fields, RespWriter writer) {
+    public static void writeEvent(EventView event, EventReplyFormat fields, RespWriter writer) {
         if (fields.isMap()) {
-            event(event, writer);
+            writeEvent(event, writer);
         } else {
             EventArrayEncoder.of(writer.version()).write(event, fields.selected(), writer);
         }
     }
 
     /**
-     * Writes an event for a scan with PREVIEW: like {@link #event}, but with metadata and payload
-     * truncated to {@code maxBytes} each, and two more entries with their full lengths.
+     * Writes an event for a scan with PREVIEW: like {@link #writeEvent}, but with metadata and
+     * payload truncated to {@code maxBytes} each, and two more entries with their full lengths.
      */
-    public static void preview(EventView event, int maxBytes, RespWriter writer) {
+    public static void writePreview(EventView event, int maxBytes, RespWriter writer) {
         boolean isErased = event.isErased();
-        writer.mapHeader(isErased ? 14 : 13);
-        writer.key(EVENT_ID);
-        writer.uuid(event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits());
-        writer.key(PARTITION_KEY);
-        writer.uuid(
+        writer.writeMapHeader(isErased ? 14 : 13);
+        writer.writeKey(EVENT_ID);
+        writer.writeUuid(event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits());
+        writer.writeKey(PARTITION_KEY);
+        writer.writeUuid(
                 event.partitionKeyMostSignificantBits(), event.partitionKeyLeastSignificantBits());
         entry(PARTITION_ID, event.partitionId(), writer);
-        writer.key(TRANSACTION_ID);
-        writer.uuid(
+        writer.writeKey(TRANSACTION_ID);
+        writer.writeUuid(
                 event.transactionIdMostSignificantBits(),
                 event.transactionIdLeastSignificantBits());
         entry(PARTITION_SEQUENCE, event.partitionSequence(), writer);
         entry(STREAM_VERSION, event.streamVersion(), writer);
         entry(TIMESTAMP, TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()), writer);
-        writer.key(STREAM_ID);
+        writer.writeKey(STREAM_ID);
         bulk(event.streamIdLengthBytes(), event::copyStreamId, writer);
-        writer.key(EVENT_NAME);
+        writer.writeKey(EVENT_NAME);
         bulk(event.nameLengthBytes(), event::copyName, writer);
-        writer.key(METADATA);
+        writer.writeKey(METADATA);
         prefix(event.keepMetadata(), maxBytes, writer);
-        writer.key(PAYLOAD);
+        writer.writeKey(PAYLOAD);
         prefix(event.keepPayload(), maxBytes, writer);
         entry(METADATA_BYTES, event.metadataLengthBytes(), writer);
         entry(PAYLOAD_BYTES, event.payloadLengthBytes(), writer);
         if (isErased) {
-            writer.key(ERASED);
-            writer.bulk(event.storedName());
+            writer.writeKey(ERASED);
+            writer.writeBulkString(event.storedName());
         }
     }
 
@@ -144,38 +144,42 @@ public final class EventReplies {
     }
 
     /** Starts the reply to a scan. The caller then writes the events and the later fields. */
-    public static void pageHeader(boolean hasMore, int count, int laterFields, RespWriter writer) {
-        writer.mapHeader(2 + laterFields);
-        writer.key(HAS_MORE);
-        writer.bool(hasMore);
-        writer.key(EVENTS);
-        writer.arrayHeader(count);
+    public static void writePageHeader(
+            boolean hasMore, int count, int laterFields, RespWriter writer) {
+        writer.writeMapHeader(2 + laterFields);
+        writer.writeKey(HAS_MORE);
+        writer.writeBoolean(hasMore);
+        writer.writeKey(EVENTS);
+        writer.writeArrayHeader(count);
     }
 
-    /** Starts a filtered poll's result. The caller then writes the events and {@link #next}. */
-    public static void polled(int count, RespWriter writer) {
-        writer.mapHeader(2);
-        writer.key(EVENTS);
-        writer.arrayHeader(count);
+    /**
+     * Starts a filtered poll's result. The caller then writes the events and {@link
+     * #writeNextPosition}.
+     */
+    public static void writePollHeader(int count, RespWriter writer) {
+        writer.writeMapHeader(2);
+        writer.writeKey(EVENTS);
+        writer.writeArrayHeader(count);
     }
 
     /** Writes the {@code next} field, the position at which to continue, after the events. */
-    public static void next(long next, RespWriter writer) {
-        writer.key(NEXT);
+    public static void writeNextPosition(long next, RespWriter writer) {
+        writer.writeKey(NEXT);
         if (next >= 0) {
-            writer.integer(next);
+            writer.writeInteger(next);
         } else {
-            writer.nullValue();
+            writer.writeNull();
         }
     }
 
     private static void entry(ReplyKey key, long value, RespWriter writer) {
-        writer.key(key);
-        writer.integer(value);
+        writer.writeKey(key);
+        writer.writeInteger(value);
     }
 
     private static void writeKey(Appended result, RespWriter writer) {
-        writer.uuid(
+        writer.writeUuid(
                 result.partitionKey().mostSignificantBits(),
                 result.partitionKey().leastSignificantBits());
     }

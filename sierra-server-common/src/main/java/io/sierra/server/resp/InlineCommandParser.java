@@ -38,7 +38,7 @@ final class InlineCommandParser {
     }
 
     private static boolean isHttp(Arguments words) {
-        if (words.is(0, "POST") || words.is(0, "HOST:")) {
+        if (words.isKeyword(0, "POST") || words.isKeyword(0, "HOST:")) {
             return true;
         }
         return HTTP_WORDS.contains(words.upperCaseName())

@@ -39,7 +39,7 @@ final class JsonFieldCodec {
         long length = 1;
         for (int i = 0; i < fields.size(); i++) {
             byte[] field = fields.get(i);
-            embedded.set(i, i % 2 == 1 && document.endOfMember(field, 0) == field.length);
+            embedded.set(i, i % 2 == 1 && document.endOfNestedValue(field, 0) == field.length);
             length += 1L + field.length + (embedded.get(i) ? 0 : 2);
             escapeBytes += embedded.get(i) ? 0 : escapeBytesOf(field);
         }

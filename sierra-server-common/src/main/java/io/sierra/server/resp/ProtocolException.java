@@ -26,7 +26,7 @@ public final class ProtocolException extends Exception {
     }
 
     /** Returns the error to send before closing, or null to send nothing. */
-    public @Nullable String reply() {
+    public @Nullable String errorReply() {
         return reply;
     }
 }

@@ -12,12 +12,12 @@ import io.sierra.storage.read.StreamListNotReadyException;
 public final class ReadExceptionMapper {
     private ReadExceptionMapper() {}
 
-    public static Failure of(Throwable e) {
+    public static Failure toFailure(Throwable e) {
         return switch (e) {
             case PartitionFailedException failed ->
                     new Failure.PartitionFailed(failed.partitionId(), failed.reason());
             case PartitionLoadingException loading ->
-                    new Failure.PartitionLoading(loading.bucketId(), loading.percent());
+                    new Failure.PartitionLoading(loading.bucketId(), loading.percentComplete());
             case StreamListNotReadyException listing ->
                     new Failure.ListIncomplete(listing.bucketId(), listing.segmentsLeft());
             case PartitionUnreachableException unreachable ->

@@ -13,7 +13,7 @@ public final class RedisEntryReplies {
     private RedisEntryReplies() {}
 
     /** Returns the entry id {@code <millis>-<version>}. The version alone identifies the event. */
-    public static String id(EventView event) {
+    public static String entryId(EventView event) {
         return TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()) + "-" + event.streamVersion();
     }
 
@@ -22,33 +22,34 @@ public final class RedisEntryReplies {
      * the event's {@link EntryFieldsCodec} if it has any, or else its name, payload, metadata and
      * id.
      */
-    public static void entry(EventView event, RespWriter writer) {
-        writer.arrayHeader(2);
-        writer.bulk(id(event));
-        fields(event, writer);
+    public static void writeEntry(EventView event, RespWriter writer) {
+        writer.writeArrayHeader(2);
+        writer.writeBulkString(entryId(event));
+        writeFields(event, writer);
     }
 
-    /** Writes only the field array of an {@link #entry}. */
-    public static void fields(EventView event, RespWriter writer) {
+    /** Writes only the field array of an {@link #writeEntry}. */
+    public static void writeFields(EventView event, RespWriter writer) {
         if (!EntryFieldsCodec.write(event, writer)) {
             namedEvent(event, writer);
         }
     }
 
     private static void namedEvent(EventView event, RespWriter writer) {
-        writer.arrayHeader(2 * (event.isErased() ? FIELDS + 1 : FIELDS));
-        writer.bulk("name");
-        writer.bulk(nameOf(event));
-        writer.bulk("payload");
-        writer.bulk(event.payloadLengthBytes(), event::copyPayload, event::keepPayload);
-        writer.bulk("metadata");
-        writer.bulk(event.metadataLengthBytes(), event::copyMetadata, event::keepMetadata);
-        writer.bulk("event_id");
+        writer.writeArrayHeader(2 * (event.isErased() ? FIELDS + 1 : FIELDS));
+        writer.writeBulkString("name");
+        writer.writeBulkString(nameOf(event));
+        writer.writeBulkString("payload");
+        writer.writeBulkString(event.payloadLengthBytes(), event::copyPayload, event::keepPayload);
+        writer.writeBulkString("metadata");
+        writer.writeBulkString(
+                event.metadataLengthBytes(), event::copyMetadata, event::keepMetadata);
+        writer.writeBulkString("event_id");
         UUID id = new UUID(event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits());
-        writer.bulk(id.toString());
+        writer.writeBulkString(id.toString());
         if (event.isErased()) {
-            writer.bulk("erased");
-            writer.bulk(event.storedName());
+            writer.writeBulkString("erased");
+            writer.writeBulkString(event.storedName());
         }
     }
 }

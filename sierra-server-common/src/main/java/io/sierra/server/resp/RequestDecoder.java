@@ -103,13 +103,13 @@ public final class RequestDecoder {
         }
     }
 
-    public boolean isInsideRequest() {
+    public boolean hasPartialRequest() {
         return state != State.REQUEST && state != State.BROKEN;
     }
 
     /** Returns the memory used by the partially decoded request, in bytes. */
     public long heldBytes() {
-        if (!isInsideRequest() || request.refusal() != null) {
+        if (!hasPartialRequest() || request.rejection() != null) {
             return 0;
         }
         long toCome = state == State.BODY ? (long) bodyLength - body.length : 0;
@@ -117,7 +117,7 @@ public final class RequestDecoder {
     }
 
     /** Returns the memory used by the most recently decoded request, in bytes. */
-    public long finishedBytes() {
+    public long lastRequestBytes() {
         return finishedBytes;
     }
 
@@ -133,9 +133,9 @@ public final class RequestDecoder {
      */
     public void rejectPartialRequest() {
         if (heldBytes() > STEP_BYTES) {
-            refuseForMemory(/* neededBytes= */ 0);
+            rejectForMemory(/* neededBytes= */ 0);
         } else if (state == State.REQUEST && scanned > STEP_BYTES) {
-            refuseInline();
+            rejectInline();
         }
     }
 
@@ -194,7 +194,7 @@ public final class RequestDecoder {
             if (mayBufferLine()) {
                 return false;
             }
-            refuseInline();
+            rejectInline();
             return true;
         }
         byte[] line = new byte[lineFeed - in.readerIndex()];
@@ -203,8 +203,8 @@ public final class RequestDecoder {
         Arguments parsed = InlineCommandParser.parse(line);
         finished = parsed;
         finishedBytes = parsed == null ? 0 : parsed.heldBytes();
-        if (finishedBytes > STEP_BYTES && !memory.tryTake(finishedBytes, finishedBytes)) {
-            finished = Arguments.refused(memoryRefusal(finishedBytes));
+        if (finishedBytes > STEP_BYTES && !memory.tryReserve(finishedBytes, finishedBytes)) {
+            finished = Arguments.rejected(memoryRejection(finishedBytes));
             finishedBytes = 0;
         }
         return true;
@@ -212,11 +212,11 @@ public final class RequestDecoder {
 
     /** Returns true if the unfinished line may stay in the caller's buffer, which counts it. */
     private boolean mayBufferLine() {
-        return scanned <= STEP_BYTES || memory.tryTake(/* moreBytes= */ 0, scanned);
+        return scanned <= STEP_BYTES || memory.tryReserve(/* moreBytes= */ 0, scanned);
     }
 
-    private void refuseInline() {
-        request = Arguments.refused(memoryRefusal(scanned));
+    private void rejectInline() {
+        request = Arguments.rejected(memoryRejection(scanned));
         scanned = 0;
         state = State.DROPPED_INLINE;
     }
@@ -352,23 +352,23 @@ public final class RequestDecoder {
 
     /** Returns true if an element of this length is a top-level argument within the limits. */
     private boolean isKept(int lengthBytes) {
-        if (level > 0 || request.refusal() != null) {
+        if (level > 0 || request.rejection() != null) {
             return false;
         }
         requestBytes += lengthBytes;
         if (lengthBytes > limits.maxBulkBytes()) {
-            request.refuse(
+            request.reject(
                     "ERR argument of "
                             + lengthBytes
                             + " bytes is larger than the limit of "
                             + limits.maxBulkBytes());
         } else if (requestBytes > limits.maxRequestBytes()) {
-            request.refuse(
+            request.reject(
                     "ERR command is larger than the limit of "
                             + limits.maxRequestBytes()
                             + " bytes");
         }
-        return request.refusal() == null
+        return request.rejection() == null
                 && reserve(Arguments.heldBytes(requestBytes - lengthBytes, request.count() + 1));
     }
 
@@ -380,16 +380,16 @@ public final class RequestDecoder {
         long more = Math.max(lengthBytes - grantedBytes, STEP_BYTES);
         long declaredBytes = Arguments.heldBytes(requestBytes, request.count() + remaining[0]);
         long neededBytes = Math.max(lengthBytes, declaredBytes);
-        if (memory.tryTake(more, neededBytes)) {
+        if (memory.tryReserve(more, neededBytes)) {
             grantedBytes += more;
             return true;
         }
-        refuseForMemory(neededBytes);
+        rejectForMemory(neededBytes);
         return false;
     }
 
-    private void refuseForMemory(long neededBytes) {
-        request.refuse(memoryRefusal(neededBytes));
+    private void rejectForMemory(long neededBytes) {
+        request.reject(memoryRejection(neededBytes));
         if (state == State.BODY) {
             body = EMPTY;
             bytesToDrop = (long) bodyLength - bodyFilled + LINE_END_LENGTH;
@@ -397,7 +397,7 @@ public final class RequestDecoder {
         }
     }
 
-    private String memoryRefusal(long neededBytes) {
+    private String memoryRejection(long neededBytes) {
         return ErrorReplies.of(new Failure.MemoryFull(neededBytes, memory.limitBytes()));
     }
 
@@ -473,8 +473,8 @@ public final class RequestDecoder {
     }
 
     private void requestDone() {
-        if (request.refusal() == null && !request.kind(0).canBeName()) {
-            request.refuse("INVALIDARG invalid type for command name");
+        if (request.rejection() == null && !request.kind(0).canBeCommandName()) {
+            request.reject("INVALIDARG invalid type for command name");
         }
         finished = request;
         finishedBytes = heldBytes();

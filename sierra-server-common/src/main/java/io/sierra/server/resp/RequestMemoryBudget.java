@@ -5,7 +5,7 @@ public interface RequestMemoryBudget {
     RequestMemoryBudget UNLIMITED =
             new RequestMemoryBudget() {
                 @Override
-                public boolean tryTake(long moreBytes, long requestBytes) {
+                public boolean tryReserve(long moreBytes, long requestBytes) {
                     return true;
                 }
 
@@ -21,7 +21,7 @@ public interface RequestMemoryBudget {
      * @param requestBytes the size of the whole request, as far as it is known. A large request is
      *     rejected sooner than a small one.
      */
-    boolean tryTake(long moreBytes, long requestBytes);
+    boolean tryReserve(long moreBytes, long requestBytes);
 
     long limitBytes();
 }

@@ -43,7 +43,7 @@ public final class RespBuffer {
     }
 
     /** Returns true if the frames contain large values, and so must be sent in chunks. */
-    public boolean hasLongValues() {
+    public boolean hasStreamedValues() {
         return !longValues.isEmpty();
     }
 
@@ -81,12 +81,12 @@ public final class RespBuffer {
         int end = bytes.readerIndex() + lengthBytes;
         LongValueSlot slot = longValues.peek();
         while (slot != null && slot.index <= end) {
-            target.frames(bytes.readSlice(slot.index - bytes.readerIndex()));
+            target.writeFrames(bytes.readSlice(slot.index - bytes.readerIndex()));
             longValues.remove();
             target.longValue(slot.value);
             slot = longValues.peek();
         }
-        target.frames(bytes.readSlice(end - bytes.readerIndex()));
+        target.writeFrames(bytes.readSlice(end - bytes.readerIndex()));
     }
 
     /**
@@ -96,7 +96,7 @@ public final class RespBuffer {
      */
     public void writeNext(ByteBuf out, int wantedBytes) throws IOException {
         int end = out.writerIndex() + wantedBytes;
-        while (out.writerIndex() < end && (bytes.isReadable() || hasLongValues())) {
+        while (out.writerIndex() < end && (bytes.isReadable() || hasStreamedValues())) {
             writeNext(longValues.peek(), out, end - out.writerIndex());
         }
     }
@@ -119,16 +119,16 @@ public final class RespBuffer {
     }
 
     /** Discards everything after the first {@code lengthBytes} of {@link #bytes}. */
-    public void cut(int lengthBytes) {
+    public void truncate(int lengthBytes) {
         int end = bytes.readerIndex() + lengthBytes;
-        while (hasLongValues() && longValues.getLast().index >= end) {
+        while (hasStreamedValues() && longValues.getLast().index >= end) {
             longValues.removeLast().value.close();
         }
         bytes.writerIndex(end);
     }
 
     public void release() {
-        cut(0);
+        truncate(0);
         bytes.release();
     }
 }

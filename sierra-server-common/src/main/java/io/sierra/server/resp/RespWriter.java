@@ -58,7 +58,7 @@ public final class RespWriter {
     }
 
     /** Returns the size from which metadata and payloads are streamed instead of copied. */
-    public int longFromBytes() {
+    public int streamingThresholdBytes() {
         return longFromBytes;
     }
 
@@ -72,7 +72,7 @@ public final class RespWriter {
     }
 
     /** Writes a simple string, replacing line breaks with spaces. */
-    public void simple(String text) {
+    public void writeSimpleString(String text) {
         line('+', text);
     }
 
@@ -80,17 +80,17 @@ public final class RespWriter {
      * Writes an error, replacing line breaks with spaces and shortening a very long text. {@code
      * text} starts with the code.
      */
-    public void error(String text) {
+    public void writeError(String text) {
         line('-', TextExcerpt.ofMessage(text, MAX_ERROR_LENGTH));
     }
 
     /** Writes a map key or push type: a simple string in RESP3, a bulk string in RESP2. */
-    public void key(ReplyKey key) {
+    public void writeKey(ReplyKey key) {
         out.writeBytes(key.encodedFor(version));
     }
 
     /** Writes a UUID in canonical form: a simple string in RESP3, a bulk string in RESP2. */
-    public void uuid(long mostSignificantBits, long leastSignificantBits) {
+    public void writeUuid(long mostSignificantBits, long leastSignificantBits) {
         if (resp3) {
             out.writeByte('+');
         } else {
@@ -104,9 +104,9 @@ public final class RespWriter {
      * Writes a client-supplied name. Uses a simple string in RESP3, like the Rust server, unless
      * the name contains a line break or is {@code OK}. Otherwise uses a bulk string.
      */
-    public void name(byte[] utf8) {
+    public void writeName(byte[] utf8) {
         if (!resp3 || !isSafeAsSimple(utf8)) {
-            bulk(utf8);
+            writeBulkString(utf8);
             return;
         }
         out.writeByte('+');
@@ -114,19 +114,19 @@ public final class RespWriter {
         out.writeShort(CRLF);
     }
 
-    public void bulk(byte[] bytes) {
+    public void writeBulkString(byte[] bytes) {
         header('$', bytes.length);
         out.writeBytes(bytes);
         out.writeShort(CRLF);
     }
 
-    public void bulk(RespBuffer text) {
+    public void writeBulkString(RespBuffer text) {
         header('$', text.lengthBytes());
-        frames(text);
+        writeFrames(text);
         out.writeShort(CRLF);
     }
 
-    public void bulk(String text) {
+    public void writeBulkString(String text) {
         header('$', ByteBufUtil.utf8Bytes(text));
         ByteBufUtil.writeUtf8(out, text);
         out.writeShort(CRLF);
@@ -158,7 +158,7 @@ public final class RespWriter {
     }
 
     /** Writes metadata or a payload as a bulk string; see {@link #value}. */
-    void bulk(int lengthBytes, Consumer<ByteBuffer> copy, Supplier<StoredBytes> keep) {
+    void writeBulkString(int lengthBytes, Consumer<ByteBuffer> copy, Supplier<StoredBytes> keep) {
         header('$', lengthBytes);
         value(lengthBytes, copy, keep);
         out.writeShort(CRLF);
@@ -186,26 +186,26 @@ public final class RespWriter {
         part.clear();
     }
 
-    public void integer(long value) {
+    public void writeInteger(long value) {
         header(':', value);
     }
 
     /** Writes a non-negative integer, or null for a negative value, which stands for none. */
-    public void integerOrNull(long value) {
+    public void writeIntegerOrNull(long value) {
         if (value < 0) {
-            nullValue();
+            writeNull();
         } else {
-            integer(value);
+            writeInteger(value);
         }
     }
 
-    public void bulkArray(Collection<String> texts) {
-        arrayHeader(texts.size());
-        texts.forEach(this::bulk);
+    public void writeBulkStringArray(Collection<String> texts) {
+        writeArrayHeader(texts.size());
+        texts.forEach(this::writeBulkString);
     }
 
     /** Starts a map of {@code size} entries, or in RESP2 an array of twice as many elements. */
-    public void mapHeader(int size) {
+    public void writeMapHeader(int size) {
         if (resp3) {
             header('%', size);
         } else {
@@ -213,22 +213,22 @@ public final class RespWriter {
         }
     }
 
-    public void arrayHeader(int size) {
+    public void writeArrayHeader(int size) {
         header('*', size);
     }
 
     /** Starts a set of {@code size} elements, or in RESP2 an array. */
-    public void setHeader(int size) {
+    public void writeSetHeader(int size) {
         header(resp3 ? '~' : '*', size);
     }
 
     /** Starts a push of {@code size} elements, or in RESP2 an array, as used by pub/sub. */
-    public void pushHeader(int size) {
+    public void writePushHeader(int size) {
         header(resp3 ? '>' : '*', size);
     }
 
     /** Writes null, or in RESP2 the null bulk string {@code $-1}. */
-    public void nullValue() {
+    public void writeNull() {
         if (resp3) {
             out.writeByte('_');
             out.writeShort(CRLF);
@@ -238,39 +238,39 @@ public final class RespWriter {
     }
 
     /** Writes null, or in RESP2 the null array {@code *-1}. */
-    public void nullArray() {
+    public void writeNullArray() {
         if (resp3) {
-            nullValue();
+            writeNull();
         } else {
             header('*', -1);
         }
     }
 
     /** Writes a boolean, or in RESP2 the integer 1 or 0. */
-    public void bool(boolean value) {
+    public void writeBoolean(boolean value) {
         if (resp3) {
             out.writeByte('#');
             out.writeByte(value ? 't' : 'f');
             out.writeShort(CRLF);
         } else {
-            integer(value ? 1 : 0);
+            writeInteger(value ? 1 : 0);
         }
     }
 
     /** Writes a double without exponent or trailing zeros; in RESP2 as a bulk string. */
-    public void number(double value) {
+    public void writeDouble(double value) {
         String text = decimal(value);
         if (resp3) {
             line(',', text);
         } else {
-            bulk(text);
+            writeBulkString(text);
         }
     }
 
     /** Writes possibly multi-line text as a verbatim string, or in RESP2 as a bulk string. */
-    public void verbatim(String text) {
+    public void writeVerbatimString(String text) {
         if (!resp3) {
-            bulk(text);
+            writeBulkString(text);
             return;
         }
         header('=', 4L + ByteBufUtil.utf8Bytes(text));
@@ -280,17 +280,17 @@ public final class RespWriter {
     }
 
     /** Copies frames that were already encoded in this writer's protocol version. */
-    public void frames(ByteBuf encoded) {
+    public void writeFrames(ByteBuf encoded) {
         out.writeBytes(encoded);
     }
 
     /** Moves all encoded frames, including their large values, out of {@code encoded}. */
-    public void frames(RespBuffer encoded) {
-        frames(encoded, encoded.bytes().readableBytes());
+    public void writeFrames(RespBuffer encoded) {
+        writeFrames(encoded, encoded.bytes().readableBytes());
     }
 
     /** Moves the first {@code lengthBytes} of the frames, with any large values among them. */
-    public void frames(RespBuffer encoded, int lengthBytes) {
+    public void writeFrames(RespBuffer encoded, int lengthBytes) {
         encoded.moveTo(this, lengthBytes);
     }
 

@@ -27,29 +27,29 @@ public final class StreamListingReplies {
     private StreamListingReplies() {}
 
     /** Writes the reply to ESTREAMS, optionally with each stream's event count. */
-    public static void page(
+    public static void writePage(
             StreamListPage page,
             boolean withVersion,
             boolean withTime,
             boolean withEvents,
             RespWriter writer) {
-        writer.mapHeader(2);
-        writer.key(HAS_MORE);
-        writer.bool(page.hasMore());
-        writer.key(STREAMS);
-        writer.arrayHeader(page.streams().size());
+        writer.writeMapHeader(2);
+        writer.writeKey(HAS_MORE);
+        writer.writeBoolean(page.hasMore());
+        writer.writeKey(STREAMS);
+        writer.writeArrayHeader(page.streams().size());
         for (ListedStream stream : page.streams()) {
             stream(stream, withVersion, withTime, withEvents, writer);
         }
     }
 
     /** Writes the reply to ECOUNT: the two totals and, if grouped, the counts per name or day. */
-    public static void counts(EventCounts counts, EventGrouping by, RespWriter writer) {
-        writer.mapHeader(by == EventGrouping.NONE ? 2 : 3);
-        writer.key(STREAMS);
-        writer.integer(counts.streams());
-        writer.key(EVENTS);
-        writer.integer(counts.events());
+    public static void writeCounts(EventCounts counts, EventGrouping by, RespWriter writer) {
+        writer.writeMapHeader(by == EventGrouping.NONE ? 2 : 3);
+        writer.writeKey(STREAMS);
+        writer.writeInteger(counts.streams());
+        writer.writeKey(EVENTS);
+        writer.writeInteger(counts.events());
         switch (by) {
             case NONE -> {}
             case NAME -> groups(NAMES, counts, writer);
@@ -58,12 +58,12 @@ public final class StreamListingReplies {
     }
 
     private static void groups(ReplyKey key, EventCounts counts, RespWriter writer) {
-        writer.key(key);
-        writer.mapHeader(counts.groups().size());
+        writer.writeKey(key);
+        writer.writeMapHeader(counts.groups().size());
         counts.groups()
                 .forEach((group, count) -> {
-                    writer.name(group.getBytes(StandardCharsets.UTF_8));
-                    writer.integer(count);
+                    writer.writeName(group.getBytes(StandardCharsets.UTF_8));
+                    writer.writeInteger(count);
                 });
     }
 
@@ -73,25 +73,26 @@ public final class StreamListingReplies {
             boolean withTime,
             boolean withEvents,
             RespWriter writer) {
-        writer.mapHeader(3 + (withVersion ? 1 : 0) + (withTime ? 1 : 0) + (withEvents ? 1 : 0));
-        writer.key(STREAM_ID);
-        writer.name(stream.streamId().utf8());
-        writer.key(PARTITION_KEY);
+        writer.writeMapHeader(
+                3 + (withVersion ? 1 : 0) + (withTime ? 1 : 0) + (withEvents ? 1 : 0));
+        writer.writeKey(STREAM_ID);
+        writer.writeName(stream.streamId().utf8());
+        writer.writeKey(PARTITION_KEY);
         PartitionKey key = stream.partitionKey();
-        writer.uuid(key.mostSignificantBits(), key.leastSignificantBits());
-        writer.key(PARTITION_ID);
-        writer.integer(stream.partitionId());
+        writer.writeUuid(key.mostSignificantBits(), key.leastSignificantBits());
+        writer.writeKey(PARTITION_ID);
+        writer.writeInteger(stream.partitionId());
         if (withVersion) {
-            writer.key(STREAM_VERSION);
-            writer.integer(stream.lastVersion());
+            writer.writeKey(STREAM_VERSION);
+            writer.writeInteger(stream.lastVersion());
         }
         if (withTime) {
-            writer.key(TIMESTAMP);
-            writer.integer(TimeUnit.NANOSECONDS.toMillis(stream.lastNanos()));
+            writer.writeKey(TIMESTAMP);
+            writer.writeInteger(TimeUnit.NANOSECONDS.toMillis(stream.lastNanos()));
         }
         if (withEvents) {
-            writer.key(EVENTS);
-            writer.integer(stream.events());
+            writer.writeKey(EVENTS);
+            writer.writeInteger(stream.events());
         }
     }
 }

@@ -52,7 +52,7 @@ final class StreamedEntryFields implements StreamedValue {
             if (!cursor.isComplete() || !(cursor.isBinary() || Utf8.isValid(payload))) {
                 return false;
             }
-            out.arrayHeader(cursor.count());
+            out.writeArrayHeader(cursor.count());
             cursor.rewind();
             value = new StreamedEntryFields(payload, cursor, length - Short.BYTES);
             out.longValue(value);

@@ -16,29 +16,30 @@ public final class KnownPartitionEndsCheck {
     private KnownPartitionEndsCheck() {}
 
     /** Returns the ids of the partitions whose end the node does not know. */
-    public static IntStream unknown(Node node) {
+    public static IntStream partitionsWithUnknownEnd(Node node) {
         return IntStream.range(0, node.partitioning().partitionCount())
                 .filter(id -> node.failureOf(id) instanceof Failure.PartitionUnreachable);
     }
 
-    public static boolean areKnown(Node node) {
-        return unknown(node).findAny().isEmpty();
+    public static boolean areAllEndsKnown(Node node) {
+        return partitionsWithUnknownEnd(node).findAny().isEmpty();
     }
 
     /** Fails unless the node knows the end of every partition. Call before reading watermarks. */
-    public static void requireKnown(Node node) throws PartitionUnreachableException {
-        int first = unknown(node).findFirst().orElse(-1);
+    public static void requireAllEndsKnown(Node node) throws PartitionUnreachableException {
+        int first = partitionsWithUnknownEnd(node).findFirst().orElse(-1);
         if (first >= 0) {
             throw new PartitionUnreachableException(first, "no current replica is known");
         }
     }
 
     /**
-     * Like {@link #requireKnown}, but also fails if a partition is offline. Corruption in its first
-     * event leaves a partition with the watermark 0, so that a listing would skip it as empty.
+     * Like {@link #requireAllEndsKnown}, but also fails if a partition is offline. Corruption in
+     * its first event leaves a partition with the watermark 0, so that a listing would skip it as
+     * empty.
      */
     public static void requireAllOnline(Node node) throws IOException {
-        requireKnown(node);
+        requireAllEndsKnown(node);
         for (int id = 0; id < node.partitioning().partitionCount(); id++) {
             if (node.failureOf(id) instanceof Failure.PartitionFailed failed) {
                 throw new PartitionFailedException(id, failed.reason(), null);

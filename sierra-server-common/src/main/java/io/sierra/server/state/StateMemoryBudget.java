@@ -18,14 +18,14 @@ public final class StateMemoryBudget {
 
     /** Creates the budget of a server whose {@code limits.memory_bytes} is {@code memoryBytes}. */
     public StateMemoryBudget(long memoryBytes) {
-        this.limitBytes = HeapBudgetPlan.stateBytes(memoryBytes);
+        this.limitBytes = HeapBudgetPlan.serverStateLimitBytes(memoryBytes);
     }
 
     public long limitBytes() {
         return limitBytes;
     }
 
-    /** Returns the reserved bytes, which may exceed the limit after {@link #add}. */
+    /** Returns the reserved bytes, which may exceed the limit after {@link #forceReserve}. */
     public long usedBytes() {
         return usedBytes.get();
     }
@@ -58,7 +58,7 @@ public final class StateMemoryBudget {
     }
 
     /** Reserves memory regardless of the limit, for state that is already committed. */
-    public void add(long bytes) {
+    public void forceReserve(long bytes) {
         usedBytes.addAndGet(bytes);
     }
 
@@ -81,14 +81,14 @@ public final class StateMemoryBudget {
      *
      * @param what the state that does not fit, such as "another consumer"
      */
-    public String exhausted(String what) {
-        return exhausted(
+    public String outOfMemoryError(String what) {
+        return outOfMemoryError(
                 what,
                 "acknowledge pending entries, or delete unused consumers, groups or policies");
     }
 
-    /** Like {@link #exhausted(String)}, with specific advice on how to free memory. */
-    public String exhausted(String what, String remedy) {
+    /** Like {@link #outOfMemoryError(String)}, with specific advice on how to free memory. */
+    public String outOfMemoryError(String what, String remedy) {
         return ("OOM not enough memory for %s: server state is limited to %d bytes, half of"
                         + " limits.memory_bytes; %s")
                 .formatted(what, limitBytes, remedy);

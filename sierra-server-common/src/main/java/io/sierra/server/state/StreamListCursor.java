@@ -79,7 +79,7 @@ public final class StreamListCursor {
 
     public void advance() {
         StreamNameRange range = Objects.requireNonNull(remaining);
-        remaining = page.goesOnAfter().map(name -> range.after(name.utf8())).orElse(null);
+        remaining = page.resumeAfter().map(name -> range.after(name.utf8())).orElse(null);
     }
 
     /** Returns all remaining streams. */

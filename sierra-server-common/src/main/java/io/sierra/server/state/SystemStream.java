@@ -164,6 +164,6 @@ public final class SystemStream<X extends Exception> {
                         NewEvent.NOW,
                         change.payload,
                         change.metadata);
-        return BlockingAppend.to(node, new Command.Append(key, event));
+        return BlockingAppend.append(node, new Command.Append(key, event));
     }
 }

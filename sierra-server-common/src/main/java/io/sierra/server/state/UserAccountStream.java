@@ -21,13 +21,13 @@ public final class UserAccountStream {
     private UserAccountStream() {}
 
     /** Returns true for the events that describe the settings of the nodes instead of a user. */
-    public static boolean isLoginRecord(String eventName) {
+    public static boolean isNodeSettingsEvent(String eventName) {
         return eventName.equals(SystemStreamKind.Names.LOGIN_REQUIRED)
                 || eventName.equals(SystemStreamKind.Names.LOGIN_WAIVED);
     }
 
     /** Returns true if the id is {@code $users}. */
-    public static boolean hasId(byte[] streamId) {
+    public static boolean isUsersStream(byte[] streamId) {
         return Arrays.equals(streamId, SystemStreams.USERS.utf8());
     }
 }

@@ -38,7 +38,7 @@ public final class VisibleStreamCounter {
         this.prefix = prefix;
         this.reader = reader;
         this.ends = ends;
-        for (byte[] candidate : hiddenWithin(prefix)) {
+        for (byte[] candidate : hiddenPrefixesUnder(prefix)) {
             if (hasStreams(candidate, reader, ends)) {
                 hidden.add(candidate);
             }
@@ -46,12 +46,12 @@ public final class VisibleStreamCounter {
     }
 
     /** Returns true if the count has to examine hidden streams, which can take long. */
-    public boolean subtracts() {
+    public boolean mustScanHiddenStreams() {
         return !hidden.isEmpty();
     }
 
     /** Returns the hidden prefixes that extend the given one; all of them for "" and "$". */
-    public static List<byte[]> hiddenWithin(byte[] prefix) {
+    public static List<byte[]> hiddenPrefixesUnder(byte[] prefix) {
         return PREFIXES.stream()
                 .filter(hidden ->
                         Arrays.mismatch(prefix, hidden) == prefix.length
@@ -72,7 +72,7 @@ public final class VisibleStreamCounter {
     }
 
     public EventCounts count(EventGrouping by) throws IOException {
-        if (!subtracts()) {
+        if (!mustScanHiddenStreams()) {
             return reader.countEvents(prefix, by, ends);
         }
         EventCountAccumulator tally = new EventCountAccumulator();

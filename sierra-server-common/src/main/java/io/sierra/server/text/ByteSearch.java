@@ -17,7 +17,7 @@ public final class ByteSearch {
     private ByteSearch() {}
 
     /** Returns the index of the first byte that is not ASCII. */
-    public static int nonAscii(byte[] text, int start, int end) {
+    public static int indexOfNonAscii(byte[] text, int start, int end) {
         int at = start;
         while (at <= end - Long.BYTES && ((long) LONG.get(text, at) & SIGNS) == 0) {
             at += Long.BYTES;
@@ -29,7 +29,7 @@ public final class ByteSearch {
     }
 
     /** Returns the index of the first control character. */
-    public static int control(byte[] text, int start, int end) {
+    public static int indexOfControlCharacter(byte[] text, int start, int end) {
         int at = start;
         while (at <= end - Long.BYTES && below((long) LONG.get(text, at), ' ') == 0) {
             at += Long.BYTES;
@@ -41,7 +41,7 @@ public final class ByteSearch {
     }
 
     /** Returns the index of the first control character, quote or backslash. */
-    public static int jsonSpecial(byte[] text, int start, int end) {
+    public static int indexOfJsonSpecial(byte[] text, int start, int end) {
         int at = start;
         for (; at <= end - Long.BYTES; at += Long.BYTES) {
             long word = (long) LONG.get(text, at);
@@ -59,7 +59,7 @@ public final class ByteSearch {
         return at;
     }
 
-    /** Like {@link #jsonSpecial}, but also stops at a byte that is not ASCII. */
+    /** Like {@link #indexOfJsonSpecial}, but also stops at a byte that is not ASCII. */
     public static int endOfPlainAscii(byte[] text, int start, int end) {
         int at = start;
         for (; at < end && at <= text.length - Long.BYTES; at += Long.BYTES) {

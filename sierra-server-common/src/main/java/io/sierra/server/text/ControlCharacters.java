@@ -11,7 +11,7 @@ public final class ControlCharacters {
     private ControlCharacters() {}
 
     /** Returns true if {@link #escape} would change the text. */
-    public static boolean occurIn(String text) {
+    public static boolean needsEscaping(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (isControl(text.charAt(i))) {
                 return true;
@@ -22,7 +22,7 @@ public final class ControlCharacters {
 
     /** Returns the text as one line. Backslashes stay as they are, so escaping twice is safe. */
     public static String escape(String text) {
-        if (!occurIn(text)) {
+        if (!needsEscaping(text)) {
             return text;
         }
         StringBuilder escaped = new StringBuilder();

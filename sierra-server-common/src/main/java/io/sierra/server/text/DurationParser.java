@@ -19,7 +19,7 @@ public final class DurationParser {
     private DurationParser() {}
 
     /** Returns the duration in milliseconds, rounded up; -1 if it is malformed or negative. */
-    public static long millisOf(String text) {
+    public static long parseMillis(String text) {
         Matcher parts = PARTS.matcher(text);
         if (parts.matches()) {
             BigDecimal millis = BigDecimal.ZERO;

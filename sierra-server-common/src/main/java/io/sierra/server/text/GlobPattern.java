@@ -42,12 +42,12 @@ public final class GlobPattern {
     }
 
     /** Returns a UTF-8 prefix that all matches share. Callers must not modify the array. */
-    public byte[] literalStart() {
+    public byte[] literalPrefix() {
         return literalStart;
     }
 
     /** Returns true if this is a {@code literal*} pattern matching all texts with this prefix. */
-    public boolean matchesAll(byte[] prefix) {
+    public boolean matchesAllWithPrefix(byte[] prefix) {
         int length = literalStart.length;
         return isPrefix
                 && prefix.length >= length

@@ -49,19 +49,19 @@ public final class JsonValidator {
      * Creates a validator that also rejects what common parsers reject: deep nesting, very long
      * numbers and unpaired surrogates.
      */
-    public static JsonValidator portable() {
+    public static JsonValidator strict() {
         return new JsonValidator(/* isPortable= */ true);
     }
 
     /** Returns true if the first {@code length} bytes, which must be UTF-8, are one JSON value. */
-    public boolean is(byte[] utf8, int length) {
+    public boolean isValid(byte[] utf8, int length) {
         data = utf8;
         end = length;
         return isDocument();
     }
 
-    /** Like {@link #is(byte[], int)}, for data that is read in chunks. */
-    public boolean is(StoredBytes utf8) {
+    /** Like {@link #isValid(byte[], int)}, for data that is read in chunks. */
+    public boolean isValid(StoredBytes utf8) {
         data = new byte[CHUNK_BYTES];
         end = 0;
         rest = utf8;
@@ -79,7 +79,7 @@ public final class JsonValidator {
      *
      * @param utf8 must be well-formed UTF-8
      */
-    public int endOfMember(byte[] utf8, int start) {
+    public int endOfNestedValue(byte[] utf8, int start) {
         data = utf8;
         end = utf8.length;
         position = start;
@@ -89,8 +89,8 @@ public final class JsonValidator {
         return isMatch ? position : -1;
     }
 
-    /** Like {@link #endOfMember(byte[], int)}, for data that is read in chunks. */
-    public int endOfMember(StoredBytes utf8, int start) {
+    /** Like {@link #endOfNestedValue(byte[], int)}, for data that is read in chunks. */
+    public int endOfNestedValue(StoredBytes utf8, int start) {
         data = new byte[CHUNK_BYTES];
         end = 0;
         position = 0;
@@ -183,7 +183,7 @@ public final class JsonValidator {
             return false;
         }
         while (!isAtEnd()) {
-            position = ByteSearch.jsonSpecial(data, position, end - 1);
+            position = ByteSearch.indexOfJsonSpecial(data, position, end - 1);
             byte next = data[position++];
             if (next == '"') {
                 return true;

@@ -18,7 +18,7 @@ public final class SimpleJsonRecognizer {
     private SimpleJsonRecognizer() {}
 
     /** Returns true if a range is exactly one plain object or array. */
-    public static boolean is(byte[] text, int start, int end) {
+    public static boolean isSimpleJson(byte[] text, int start, int end) {
         return container(text, start, end, 1) == end;
     }
 

@@ -12,7 +12,7 @@ public final class SpellingSuggester {
     private SpellingSuggester() {}
 
     /** Returns the known word closest to {@code word}, or empty if none is close enough. */
-    public static Optional<String> nearest(String word, Collection<String> known) {
+    public static Optional<String> closestMatch(String word, Collection<String> known) {
         return known.stream()
                 .filter(candidate -> distance(word, candidate) <= tolerance(word))
                 .min(Comparator.comparingInt(candidate -> distance(word, candidate)))
@@ -20,7 +20,7 @@ public final class SpellingSuggester {
     }
 
     /** Returns true if the words differ by one typo (a {@link #distance} of 1). No allocation. */
-    public static boolean isOneSlip(String word, String known) {
+    public static boolean isOneEditApart(String word, String known) {
         int shorter = Math.min(word.length(), known.length());
         int longer = Math.max(word.length(), known.length());
         int start = 0;

@@ -29,7 +29,7 @@ public final class TextFiles {
     }
 
     /** Checks the first bytes of a file, which may end within a character. */
-    public static void checkStart(String name, byte[] start) throws NotUtf8Exception {
+    public static void checkEncoding(String name, byte[] start) throws NotUtf8Exception {
         var _ = decode(name, start, /* isWholeFile= */ false);
     }
 

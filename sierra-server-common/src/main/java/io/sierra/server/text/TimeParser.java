@@ -40,12 +40,14 @@ public final class TimeParser {
      *
      * @throws IllegalArgumentException if the text is malformed; the message lists the valid forms
      */
-    public static long millisOf(String text) {
-        return millisOf(text, /* zone= */ null);
+    public static long parseMillis(String text) {
+        return parseMillis(text, /* zone= */ null);
     }
 
-    /** Like {@link #millisOf(String)}, but reads a date or a time without an offset in a zone. */
-    public static long millisOf(String text, @Nullable ZoneId zone) {
+    /**
+     * Like {@link #parseMillis(String)}, but reads a date or a time without an offset in a zone.
+     */
+    public static long parseMillis(String text, @Nullable ZoneId zone) {
         if (NUMBER.matcher(text).matches()) {
             try {
                 return Long.parseLong(text);
@@ -86,12 +88,12 @@ public final class TimeParser {
     }
 
     /** Returns true if the time is in the range of event timestamps. */
-    public static boolean isOfEvents(long millis) {
+    public static boolean isValidEventTime(long millis) {
         return millis >= 0 && millis <= MAX_EVENT_MILLIS;
     }
 
     /** Returns the error for a timestamp out of range; {@code given} should include any unit. */
-    public static String outOfRange(String given) {
+    public static String outOfRangeError(String given) {
         return "must be between 1970 and 2262, not " + given;
     }
 }

@@ -41,7 +41,7 @@ public final class UnsignedLongParser {
     }
 
     /** Parses a partition id; returns {@link #NONE} unless the text is a number up to 65535. */
-    public static int partitionId(byte[] text) {
+    public static int parsePartitionId(byte[] text) {
         if (!isValid(text)) {
             return NONE;
         }
@@ -50,7 +50,7 @@ public final class UnsignedLongParser {
     }
 
     /** Parses text that {@link #isValid}, clamping the result to 2^63 - 1. */
-    public static long parseCut(byte[] text) {
+    public static long parseClamped(byte[] text) {
         long value = parse(text);
         return value < 0 ? Long.MAX_VALUE : value;
     }

@@ -26,7 +26,7 @@ public final class Utf8 {
 
     /** Returns true if the first {@code length} bytes are valid UTF-8. Fast for ASCII. */
     public static boolean isValid(byte[] bytes, int length) {
-        return ByteSearch.nonAscii(bytes, 0, length) == length
+        return ByteSearch.indexOfNonAscii(bytes, 0, length) == length
                 || ByteBufUtil.isText(
                         Unpooled.wrappedBuffer(bytes), 0, length, StandardCharsets.UTF_8);
     }

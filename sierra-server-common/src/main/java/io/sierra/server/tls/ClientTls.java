@@ -92,7 +92,7 @@ public final class ClientTls {
      * @param host the name that the server's certificate must contain
      * @throws IOException if the handshake or the host name verification fails
      */
-    public Socket begin(Socket connected, String host) throws IOException {
+    public Socket startHandshake(Socket connected, String host) throws IOException {
         return TlsSockets.begin(context, connected, host, "--cacert");
     }
 }

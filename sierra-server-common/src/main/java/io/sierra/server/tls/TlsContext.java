@@ -62,26 +62,26 @@ public final class TlsContext implements AutoCloseable {
     }
 
     /** Returns true if clients must present a certificate. */
-    public boolean asksForCertificates() {
+    public boolean requiresClientCertificates() {
         return files.clientAuthorities() != null;
     }
 
     /** Returns when the certificate expires. */
-    public Instant end() {
+    public Instant certificateExpiry() {
         return loaded.end;
     }
 
     /** Returns false if the files changed but are invalid, so an older certificate is in use. */
-    public boolean isCurrent() {
+    public boolean isUpToDate() {
         return loaded.isCurrent;
     }
 
     /** Starts polling the files for changes, until {@link #close}. */
-    public void followFiles() {
-        followFiles(POLL_INTERVAL);
+    public void watchFiles() {
+        watchFiles(POLL_INTERVAL);
     }
 
-    void followFiles(Duration pollInterval) {
+    void watchFiles(Duration pollInterval) {
         ScheduledExecutorService thread =
                 Executors.newSingleThreadScheduledExecutor(
                         Thread.ofPlatform().daemon().name("sierra-tls").factory());

@@ -23,7 +23,7 @@ final class ClusterInfoSectionTest {
     private long nowNanos = System.nanoTime();
     private final InfoReplyBuilder report =
             new InfoReplyBuilder(
-                    ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),
+                    ServerFacts.create(() -> 9090, /* requiresTls= */ false, 100, "nio"),
                     new ServerMetrics(
                             List.of("ping"),
                             1,
@@ -38,7 +38,7 @@ final class ClusterInfoSectionTest {
 
     private String section() {
         node.join(cluster.status());
-        return report.text(List.of("cluster"));
+        return report.build(List.of("cluster"));
     }
 
     @Test
@@ -105,11 +105,11 @@ final class ClusterInfoSectionTest {
     void text_defaultSections_omitThePartitions() {
         node.join(cluster.status());
 
-        assertThat(report.text(List.of()))
+        assertThat(report.build(List.of()))
                 .contains("# Cluster\r\ncluster_enabled:0\r\n", "\r\ncluster_node_2:state=up,")
                 .contains("redis_mode:standalone\r\n")
                 .doesNotContain("cluster_partition_");
-        assertThat(report.text(List.of("all"))).containsOnlyOnce("# Cluster\r\n");
+        assertThat(report.build(List.of("all"))).containsOnlyOnce("# Cluster\r\n");
     }
 
     @Test
@@ -122,13 +122,13 @@ final class ClusterInfoSectionTest {
         assertThat(ClusterInfoSection.parse(section())).contains(cluster.status());
 
         cluster.waitsFor = List.of();
-        cluster.refusals = List.of("", "", "its a.b is 1 and not 2, so: it = no member");
+        cluster.rejections = List.of("", "", "its a.b is 1 and not 2, so: it = no member");
         assertThat(ClusterInfoSection.parse(section())).contains(cluster.status());
     }
 
     @Test
     void parse_returnsEmptyForStandaloneAndRejectsInvalidText() {
-        assertThat(ClusterInfoSection.parse(report.text(List.of("cluster")))).isEmpty();
+        assertThat(ClusterInfoSection.parse(report.build(List.of("cluster")))).isEmpty();
         assertThatIllegalArgumentException().isThrownBy(() -> ClusterInfoSection.parse(""));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ClusterInfoSection.parse("cluster_enabled:1"));
@@ -138,21 +138,21 @@ final class ClusterInfoSectionTest {
     void health_reportsPartitionsWithoutLeaderOrQuorum() {
         assertThat(state()).isEqualTo("ok");
         assertThat(health().isServing()).isTrue();
-        assertThat(ids(health().ledBy(1))).containsExactly(1, 4);
+        assertThat(ids(health().partitionsLedBy(1))).containsExactly(1, 4);
 
         cluster.down = Set.of(1, 2);
         assertThat(health().isServing()).isFalse();
-        assertThat(ids(health().withoutLeader())).containsExactly(1, 2, 4, 5);
-        assertThat(health().ledBy(1)).isEmpty();
+        assertThat(ids(health().leaderlessPartitions())).containsExactly(1, 2, 4, 5);
+        assertThat(health().partitionsLedBy(1)).isEmpty();
         assertThat(health().status().partitions())
                 .hasSize(6)
                 .allMatch(it ->
                         ClusterNodes.lacksMajority(health().status(), it, /* extraFailures= */ 0));
 
         cluster.down = Set.of();
-        cluster.refusals = List.of("", "its data belongs to another cluster", "");
+        cluster.rejections = List.of("", "its data belongs to another cluster", "");
         assertThat(state()).isEqualTo("incomplete");
-        assertThat(ids(health().withoutLeader())).containsExactly(1, 4);
+        assertThat(ids(health().leaderlessPartitions())).containsExactly(1, 4);
 
         cluster.waitsFor = List.of(2);
         assertThat(state()).isEqualTo("waiting");
@@ -161,23 +161,28 @@ final class ClusterInfoSectionTest {
 
     @Test
     void health_measuresClockSkewAgainstTheMedianClock() {
-        assertThat(health().wrongClocks()).isEmpty();
+        assertThat(health().clockSkewMillisByNode()).isEmpty();
         cluster.clocksAhead = List.of(0L, 1L, 3_600_000L);
-        assertThat(health().wrongClocks()).containsExactly(entry(2, 3_599_999L));
+        assertThat(health().clockSkewMillisByNode()).containsExactly(entry(2, 3_599_999L));
         cluster.clocksAhead = List.of(0L, -3_600_000L, -3_599_999L);
-        assertThat(health().wrongClocks()).containsExactly(entry(0, 3_599_999L));
+        assertThat(health().clockSkewMillisByNode()).containsExactly(entry(0, 3_599_999L));
         cluster.down = Set.of(1, 2);
-        assertThat(health().wrongClocks()).isEmpty();
+        assertThat(health().clockSkewMillisByNode()).isEmpty();
     }
 
     @Test
     void health_tenLeaderChangesPerHour_countAsFlapping() {
         cluster.leaderChanges = 10;
-        assertThat(health().restless(ClusterStatusFixture.START_MILLIS + 60_000)).hasSize(6);
-        assertThat(health().restless(ClusterStatusFixture.START_MILLIS + 3 * 3_600_000)).isEmpty();
+        assertThat(health().partitionsWithLeaderChurn(ClusterStatusFixture.START_MILLIS + 60_000))
+                .hasSize(6);
+        assertThat(
+                        health().partitionsWithLeaderChurn(
+                                        ClusterStatusFixture.START_MILLIS + 3 * 3_600_000))
+                .isEmpty();
 
         cluster.leaderChanges = 9;
-        assertThat(health().restless(ClusterStatusFixture.START_MILLIS + 60_000)).isEmpty();
+        assertThat(health().partitionsWithLeaderChurn(ClusterStatusFixture.START_MILLIS + 60_000))
+                .isEmpty();
     }
 
     @Test

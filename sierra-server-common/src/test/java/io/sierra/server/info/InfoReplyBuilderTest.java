@@ -18,7 +18,7 @@ class InfoReplyBuilderTest {
                     /* subscriptions= */ () -> 0);
     private final InfoReplyBuilder report =
             new InfoReplyBuilder(
-                    ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),
+                    ServerFacts.create(() -> 9090, /* requiresTls= */ false, 100, "nio"),
                     metrics,
                     node);
 
@@ -29,7 +29,7 @@ class InfoReplyBuilderTest {
 
     @Test
     void defaultSections_haveTheFieldsThatToolsExpect() {
-        assertThat(report.text(List.of()))
+        assertThat(report.build(List.of()))
                 .startsWith("# Server\r\nredis_version:7.2.4\r\n")
                 .contains("\r\n\r\n# Clients\r\nconnected_clients:0\r\nmaxclients:100\r\n")
                 .contains("tcp_port:9090\r\n", "redis_mode:standalone\r\n")
@@ -43,7 +43,7 @@ class InfoReplyBuilderTest {
     /** redis-cli --stat uses the first occurrence of each field name in the text. */
     @Test
     void fieldNamesThatRedisCliSearchesFor_doNotOccurEarlierInTheText() {
-        String text = report.text(List.of());
+        String text = report.build(List.of());
 
         for (String name :
                 List.of(
@@ -60,24 +60,24 @@ class InfoReplyBuilderTest {
 
     @Test
     void sectionNames_areCaseInsensitive() {
-        assertThat(report.text(List.of("CLUSTER", "nosuch")))
+        assertThat(report.build(List.of("CLUSTER", "nosuch")))
                 .isEqualTo("# Cluster\r\ncluster_enabled:0\r\n");
-        assertThat(report.text(List.of("nosuch"))).isEmpty();
-        assertThat(report.text(List.of("all"))).contains("# Partitions\r\npartition_0:events=0");
+        assertThat(report.build(List.of("nosuch"))).isEmpty();
+        assertThat(report.build(List.of("all"))).contains("# Partitions\r\npartition_0:events=0");
     }
 
     @Test
     void commandStats_sumAllEventLoops() {
-        metrics.loop(0).onFinished(0, 1_000, false);
-        metrics.loop(1).onFinished(0, 3_000, true);
-        metrics.loop(1).onRejected(0);
+        metrics.eventLoopMetrics(0).onCommandFinished(0, 1_000, false);
+        metrics.eventLoopMetrics(1).onCommandFinished(0, 3_000, true);
+        metrics.eventLoopMetrics(1).onCommandRejected(0);
 
-        assertThat(report.text(List.of("commandstats")).lines())
+        assertThat(report.build(List.of("commandstats")).lines())
                 .containsExactly(
                         "# Commandstats",
                         "cmdstat_ping:calls=2,usec=4,usec_per_call=2.00,"
                                 + "rejected_calls=1,failed_calls=1");
-        assertThat(report.text(List.of("latencystats")))
+        assertThat(report.build(List.of("latencystats")))
                 .contains("latency_percentiles_usec_ping:p50=1.0");
     }
 
@@ -87,30 +87,30 @@ class InfoReplyBuilderTest {
         metrics.onError("WRONGVER current stream version is 2");
         metrics.onError("TIMEOUT");
 
-        assertThat(report.text(List.of("errorstats")).lines())
+        assertThat(report.build(List.of("errorstats")).lines())
                 .containsExactly(
                         "# Errorstats", "errorstat_TIMEOUT:count=1", "errorstat_WRONGVER:count=2");
     }
 
     @Test
     void tryConnect_atTheLimit_rejectsAndCountsTheConnection() {
-        assertThat(metrics.tryConnect(1)).isTrue();
-        assertThat(metrics.tryConnect(1)).isFalse();
+        assertThat(metrics.tryAdmitConnection(1)).isTrue();
+        assertThat(metrics.tryAdmitConnection(1)).isFalse();
         metrics.onDisconnected();
-        assertThat(metrics.tryConnect(1)).isTrue();
+        assertThat(metrics.tryAdmitConnection(1)).isTrue();
 
-        assertThat(report.text(List.of("stats")))
+        assertThat(report.build(List.of("stats")))
                 .contains("total_connections_received:3\r\n", "rejected_connections:1\r\n");
     }
 
     @Test
     void lastHour_reportsTheTrafficPerSamplingInterval() {
         report.onTick();
-        metrics.loop(0).onFinished(1, 100, 2_000_000);
-        metrics.loop(1).onFinished(0, 100, 50_000_000);
+        metrics.eventLoopMetrics(0).onCommandFinished(1, 100, 2_000_000);
+        metrics.eventLoopMetrics(1).onCommandFinished(0, 100, 50_000_000);
         report.onTick();
 
-        assertThat(report.text(List.of("lasthour")))
+        assertThat(report.build(List.of("lasthour")))
                 .contains("lasthour_seconds_per_value:10\r\n")
                 .contains("lasthour_commands_per_second:0,20\r\n")
                 .containsPattern("lasthour_append_p99_usec:0,20\\d\\d\r\n")

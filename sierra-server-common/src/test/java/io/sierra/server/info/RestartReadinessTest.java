@@ -31,7 +31,7 @@ final class RestartReadinessTest {
                         before,
                         now,
                         Set.of(),
-                        NodeContactAddress::plain,
+                        NodeContactAddress::forPlaintext,
                         Map.of(),
                         Set.of(),
                         ReplicaProblems.NONE)
@@ -68,7 +68,7 @@ final class RestartReadinessTest {
                         seed,
                         seed,
                         Set.of(),
-                        NodeContactAddress::plain,
+                        NodeContactAddress::forPlaintext,
                         Map.of(),
                         Set.of(1, 2),
                         ReplicaProblems.NONE)
@@ -114,7 +114,7 @@ final class RestartReadinessTest {
                                 all,
                                 all,
                                 Set.of(2),
-                                NodeContactAddress::plain,
+                                NodeContactAddress::forPlaintext,
                                 Map.of(),
                                 Set.of(),
                                 ReplicaProblems.NONE))
@@ -125,7 +125,7 @@ final class RestartReadinessTest {
         cluster.down = Set.of(2);
         assertThat(next()).isEqualTo("restart: wait, node 2 is down");
         cluster.down = Set.of();
-        cluster.refusals = List.of("", "", "its partition.count is 64 and not 32");
+        cluster.rejections = List.of("", "", "its partition.count is 64 and not 32");
         assertThat(next())
                 .isEqualTo("restart: wait, node 2 is up but cannot take part in replication");
     }

@@ -41,9 +41,9 @@ class SlowLogTest {
     void isSlow_thresholdIsInclusive() {
         assertThat(log.isSlow(9_999)).isFalse();
         assertThat(log.isSlow(10_000)).isTrue();
-        log.slowerThanMicros(0);
+        log.setSlowerThanMicros(0);
         assertThat(log.isSlow(0)).isTrue();
-        log.slowerThanMicros(-1);
+        log.setSlowerThanMicros(-1);
         assertThat(log.isSlow(Long.MAX_VALUE - 1)).isFalse();
     }
 
@@ -63,7 +63,7 @@ class SlowLogTest {
         assertThat(newest.clientAddress()).isEqualTo("127.0.0.1:5");
         assertThat(newest.clientName()).isEqualTo("app");
 
-        log.maxLength(1);
+        log.setMaxLength(1);
         assertThat(log.length()).isOne();
         log.reset();
         log.add(1, Arguments.of("PING"), "", "");

@@ -52,11 +52,11 @@ final class ZoneFailureToleranceTest {
 
     @Test
     void verdict_followsTheCurrentVotersAndLiveNodes() {
-        assertThat(ZoneFailureTolerance.of(status(0, 2, 4), ZONES, ALL)).isEqualTo("yes");
-        assertThat(ZoneFailureTolerance.of(status(0, 1, 2, 4), ZONES, ALL))
+        assertThat(ZoneFailureTolerance.describe(status(0, 2, 4), ZONES, ALL)).isEqualTo("yes");
+        assertThat(ZoneFailureTolerance.describe(status(0, 1, 2, 4), ZONES, ALL))
                 .isEqualTo(
                         "no, partition 0 needs zone b for a quorum until its replicas have moved");
-        assertThat(ZoneFailureTolerance.of(status(0, 2, 4), ZONES, Set.of(0, 3, 4)))
+        assertThat(ZoneFailureTolerance.describe(status(0, 2, 4), ZONES, Set.of(0, 3, 4)))
                 .endsWith("while node 2 is down");
     }
 
@@ -64,20 +64,22 @@ final class ZoneFailureToleranceTest {
     void verdict_namesTheMissingSetting() {
         ClusterStatus status = status(0, 2, 4);
 
-        assertThat(ZoneFailureTolerance.of(status, Map.of(), ALL))
+        assertThat(ZoneFailureTolerance.describe(status, Map.of(), ALL))
                 .isEqualTo("no, node.zone is not set");
-        assertThat(ZoneFailureTolerance.of(status, Map.of(0, "a"), ALL))
+        assertThat(ZoneFailureTolerance.describe(status, Map.of(0, "a"), ALL))
                 .startsWith("no, node 2 has not");
-        assertThat(ZoneFailureTolerance.of(status, Map.of(0, "a", 2, "b", 3, "a", 4, "b"), ALL))
+        assertThat(
+                        ZoneFailureTolerance.describe(
+                                status, Map.of(0, "a", 2, "b", 3, "a", 4, "b"), ALL))
                 .endsWith("fewer than 3 zones");
-        assertThat(ZoneFailureTolerance.of(new Topology.Step(4, new TreeMap<>(ZONES))))
+        assertThat(ZoneFailureTolerance.describe(new Topology.Step(4, new TreeMap<>(ZONES))))
                 .contains("2 of the 4 replicas");
     }
 
     @Test
     void onlyTheRemovedNode_isUnused_onceItsReplicasHaveMoved() {
-        assertThat(new ClusterHealth(status(0, 1, 2)).unused()).isEmpty();
-        assertThat(new ClusterHealth(status(0, 2, 4)).unused())
+        assertThat(new ClusterHealth(status(0, 1, 2)).nodesWithoutPartitions()).isEmpty();
+        assertThat(new ClusterHealth(status(0, 2, 4)).nodesWithoutPartitions())
                 .extracting(Member::index)
                 .containsExactly(1);
     }

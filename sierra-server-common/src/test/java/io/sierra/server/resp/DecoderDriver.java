@@ -66,7 +66,7 @@ final class DecoderDriver {
     }
 
     boolean isInsideRequest() {
-        return decoder.isInsideRequest();
+        return decoder.hasPartialRequest();
     }
 
     private static List<String> wordsOf(Arguments request) {

@@ -74,7 +74,7 @@ class DecoderFuzzTest {
             driver.feed("*1\r\n$4\r\nLAST\r\n");
 
             assertThat(driver.requests()).hasSize(before + 1);
-            assertThat(driver.requests().getLast().is(0, "LAST")).isTrue();
+            assertThat(driver.requests().getLast().isKeyword(0, "LAST")).isTrue();
         }
     }
 
@@ -93,7 +93,7 @@ class DecoderFuzzTest {
             // Only incomplete header lines stay in the buffer; string bodies are consumed.
             assertThat(driver.unreadBytes()).isLessThanOrEqualTo(LIMITS.maxInlineBytes() + 2);
         } catch (ProtocolException e) {
-            String reply = e.reply();
+            String reply = e.errorReply();
             assertThat(reply == null || reply.startsWith("ERR Protocol error: ")).isTrue();
         }
         for (Arguments request : driver.requests()) {

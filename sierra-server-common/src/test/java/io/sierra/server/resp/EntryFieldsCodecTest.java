@@ -72,7 +72,8 @@ class EntryFieldsCodecTest {
             byte[] payload = encode(fields);
 
             assertThat(EntryFieldsCodec.decode(payload)).containsExactlyElementsOf(fields);
-            assertThat(payload[0] == 1 || new JsonValidator().is(payload, payload.length)).isTrue();
+            assertThat(payload[0] == 1 || new JsonValidator().isValid(payload, payload.length))
+                    .isTrue();
         }
     }
 
@@ -160,8 +161,8 @@ class EntryFieldsCodecTest {
     private static ByteBuf array(List<byte[]> fields) {
         ByteBuf bytes = Unpooled.buffer();
         RespWriter writer = new RespWriter(bytes, RespVersion.RESP2);
-        writer.arrayHeader(fields.size());
-        fields.forEach(writer::bulk);
+        writer.writeArrayHeader(fields.size());
+        fields.forEach(writer::writeBulkString);
         return bytes;
     }
 

@@ -33,11 +33,11 @@ class ErrorRepliesTest {
 
     @Test
     void transactionError_usesExecAbortOnlyIfTheOutcomeIsKnown() {
-        Failure refused = new Failure.MailboxFull(3);
+        Failure rejected = new Failure.MailboxFull(3);
         Failure unknown = new Failure.WriteFailed(3, "worn out");
 
-        assertThat(ErrorReplies.ofTransaction(refused))
-                .isEqualTo("EXECABORT " + ErrorReplies.of(refused));
+        assertThat(ErrorReplies.ofTransaction(rejected))
+                .isEqualTo("EXECABORT " + ErrorReplies.of(rejected));
         assertThat(ErrorReplies.ofTransaction(unknown)).isEqualTo(ErrorReplies.of(unknown));
     }
 

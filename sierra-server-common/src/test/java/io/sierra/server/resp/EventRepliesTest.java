@@ -47,7 +47,9 @@ class EventRepliesTest {
         Command.Write append = new Command.Append(partitionKey(), newEvent("user-123"));
 
         expect(
-                writer -> EventReplies.answer(append, result, EventReplies.NO_LEADER, writer),
+                writer ->
+                        EventReplies.writeAppendReply(
+                                append, result, EventReplies.NO_LEADER, writer),
                 "%6⏎+event_id⏎+"
                         + ID
                         + "⏎+partition_key⏎+"
@@ -74,7 +76,9 @@ class EventRepliesTest {
                 new Command.AppendMany(partitionKey(), List.of(newEvent("s1"), newEvent("OK")));
 
         expect(
-                writer -> EventReplies.answer(append, result, EventReplies.NO_LEADER, writer),
+                writer ->
+                        EventReplies.writeAppendReply(
+                                append, result, EventReplies.NO_LEADER, writer),
                 "%5⏎+partition_key⏎+"
                         + KEY
                         + "⏎+partition_id⏎:25⏎+first_partition_sequence⏎:5⏎"
@@ -104,7 +108,7 @@ class EventRepliesTest {
 
     @Test
     void eventReply_matchesExpectedBytes() {
-        expect(writer -> EventReplies.event(EVENT, writer), event3(), event2());
+        expect(writer -> EventReplies.writeEvent(EVENT, writer), event3(), event2());
     }
 
     @Test
@@ -113,11 +117,11 @@ class EventRepliesTest {
         String lengths2 = "$14⏎metadata_bytes⏎:0⏎$13⏎payload_bytes⏎:1⏎";
 
         expect(
-                writer -> EventReplies.preview(EVENT, 10, writer),
+                writer -> EventReplies.writePreview(EVENT, 10, writer),
                 event3().replace("%11", "%13") + lengths3,
                 event2().replace("*22", "*26") + lengths2);
         expect(
-                writer -> EventReplies.preview(EVENT, 0, writer),
+                writer -> EventReplies.writePreview(EVENT, 0, writer),
                 event3().replace("%11", "%13").replace("$1⏎p", "$0⏎") + lengths3,
                 event2().replace("*22", "*26").replace("$1⏎p", "$0⏎") + lengths2);
     }
@@ -135,9 +139,9 @@ class EventRepliesTest {
     }
 
     private static void page(RespWriter writer, boolean hasMore, int count) {
-        EventReplies.pageHeader(hasMore, count, /* laterFields= */ 0, writer);
+        EventReplies.writePageHeader(hasMore, count, /* laterFields= */ 0, writer);
         for (int i = 0; i < count; i++) {
-            EventReplies.event(EVENT, writer);
+            EventReplies.writeEvent(EVENT, writer);
         }
     }
 

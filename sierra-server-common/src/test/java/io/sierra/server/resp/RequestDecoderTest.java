@@ -50,9 +50,9 @@ class RequestDecoderTest {
         ByteBuf bytes = Unpooled.copiedBuffer(requests, StandardCharsets.US_ASCII);
 
         assertThat(decoder.decode(bytes)).isNotNull();
-        assertThat(decoder.finishedBytes()).isGreaterThan(5000);
+        assertThat(decoder.lastRequestBytes()).isGreaterThan(5000);
         assertThat(decoder.decode(bytes)).isNotNull();
-        assertThat(decoder.finishedBytes()).isBetween(4L, 200L);
+        assertThat(decoder.lastRequestBytes()).isBetween(4L, 200L);
     }
 
     /** Idle connections must not keep their last request in memory, which may hold a password. */
@@ -67,7 +67,7 @@ class RequestDecoderTest {
         }
 
         assertThat(request.refersTo(null)).isTrue();
-        assertThat(decoder.isInsideRequest()).isFalse();
+        assertThat(decoder.hasPartialRequest()).isFalse();
     }
 
     @Test
@@ -162,7 +162,7 @@ class RequestDecoderTest {
         ProtocolException failure =
                 catchThrowableOfType(ProtocolException.class, () -> DecoderDriver.of(input));
 
-        assertThat(failure.reply()).isNull();
+        assertThat(failure.errorReply()).isNull();
     }
 
     @Test
@@ -199,9 +199,9 @@ class RequestDecoderTest {
     void decode_nonStringCommandName_isRejectedAndDecodingContinues() throws ProtocolException {
         DecoderDriver driver = DecoderDriver.of("*2\r\n:5\r\n$1\r\nx\r\nPING\r\n");
 
-        assertThat(driver.requests().getFirst().refusal())
+        assertThat(driver.requests().getFirst().rejection())
                 .isEqualTo("INVALIDARG invalid type for command name");
-        assertThat(driver.requests().getLast().is(0, "PING")).isTrue();
+        assertThat(driver.requests().getLast().isKeyword(0, "PING")).isTrue();
     }
 
     @Test
@@ -209,7 +209,7 @@ class RequestDecoderTest {
         String tooLarge = "*3\r\n$1\r\nx\r\n$101\r\n" + "y".repeat(101) + "\r\n$1\r\nz\r\n";
         DecoderDriver driver = new DecoderDriver(TIGHT).feedByteByByte(tooLarge + "PING\r\n");
 
-        assertThat(driver.requests().getFirst().refusal())
+        assertThat(driver.requests().getFirst().rejection())
                 .isEqualTo("ERR argument of 101 bytes is larger than the limit of 100");
         assertThat(driver.words()).containsExactly(List.of(), List.of("PING"));
     }
@@ -229,7 +229,7 @@ class RequestDecoderTest {
         DecoderDriver driver =
                 new DecoderDriver(TIGHT).feed("*3\r\n$1\r\nx\r\n" + half + half + "PING\r\n");
 
-        assertThat(driver.requests().getFirst().refusal())
+        assertThat(driver.requests().getFirst().rejection())
                 .isEqualTo("ERR command is larger than the limit of 150 bytes");
         assertThat(driver.words()).containsExactly(List.of(), List.of("PING"));
     }
@@ -291,7 +291,7 @@ class RequestDecoderTest {
             }
             driver.feed("\r\nPING\r\n");
 
-            assertThat(driver.requests().getFirst().refusal())
+            assertThat(driver.requests().getFirst().rejection())
                     .startsWith("MAILBOXFULL limits.memory_bytes is used up");
             assertThat(driver.words()).containsExactly(List.of(), List.of("PING"));
         }
@@ -308,7 +308,7 @@ class RequestDecoderTest {
 
         assertThat(driver.words()).containsExactly(List.of(), List.of(), List.of("PING"));
         assertThat(driver.requests().subList(0, 2))
-                .allSatisfy(request -> assertThat(request.refusal()).startsWith("MAILBOXFULL"));
+                .allSatisfy(request -> assertThat(request.rejection()).startsWith("MAILBOXFULL"));
     }
 
     @Test
@@ -321,7 +321,7 @@ class RequestDecoderTest {
 
                 driver.rejectPartialRequest().feed(request.substring(cut) + "PING\r\n");
 
-                assertThat(driver.requests().getFirst().refusal()).startsWith("MAILBOXFULL");
+                assertThat(driver.requests().getFirst().rejection()).startsWith("MAILBOXFULL");
                 assertThat(driver.words()).containsExactly(List.of(), List.of("PING"));
             }
         }
@@ -359,7 +359,7 @@ class RequestDecoderTest {
     private static RequestMemoryBudget memory(long left, List<Long> taken) {
         return new RequestMemoryBudget() {
             @Override
-            public boolean tryTake(long lengthBytes, long requestBytes) {
+            public boolean tryReserve(long lengthBytes, long requestBytes) {
                 boolean fits =
                         taken.stream().mapToLong(Long::longValue).sum() + lengthBytes <= left;
                 if (fits) {
@@ -385,11 +385,11 @@ class RequestDecoderTest {
         assertThatThrownBy(() -> new DecoderDriver(limits).feed(input))
                 .isInstanceOfSatisfying(
                         ProtocolException.class,
-                        failure -> assertThat(failure.reply()).isEqualTo(expected));
+                        failure -> assertThat(failure.errorReply()).isEqualTo(expected));
         assertThatThrownBy(() -> new DecoderDriver(limits).feedByteByByte(input))
                 .as("byte by byte")
                 .isInstanceOfSatisfying(
                         ProtocolException.class,
-                        failure -> assertThat(failure.reply()).isEqualTo(expected));
+                        failure -> assertThat(failure.errorReply()).isEqualTo(expected));
     }
 }

@@ -50,10 +50,10 @@ final class RespBufferTest {
         RespBuffer frames = twoLongValues();
         RespBuffer target = new RespBuffer(Unpooled.buffer());
         RespWriter out = writer(target);
-        out.integer(1);
-        out.frames(frames, "$12\r\n\r\n".length());
-        out.integer(2);
-        out.frames(frames);
+        out.writeInteger(1);
+        out.writeFrames(frames, "$12\r\n\r\n".length());
+        out.writeInteger(2);
+        out.writeFrames(frames);
 
         assertThat(textOf(target))
                 .isEqualTo(":1\r\n$12\r\nabcdefghijkl\r\n:2\r\n$10\r\n0123456789\r\n");
@@ -62,7 +62,7 @@ final class RespBufferTest {
     @Test
     void move_toAPlainBuffer_copiesLargeValues() {
         ByteBuf out = Unpooled.buffer();
-        new RespWriter(out, RespVersion.RESP3).bulk(twoLongValues());
+        new RespWriter(out, RespVersion.RESP3).writeBulkString(twoLongValues());
 
         assertThat(out.toString(StandardCharsets.US_ASCII))
                 .isEqualTo("$36\r\n$12\r\nabcdefghijkl\r\n$10\r\n0123456789\r\n\r\n");
@@ -72,7 +72,7 @@ final class RespBufferTest {
     @Test
     void cut_closesTheDiscardedLargeValues() throws IOException {
         RespBuffer frames = twoLongValues();
-        frames.cut("$12\r\n\r\n".length());
+        frames.truncate("$12\r\n\r\n".length());
 
         assertThat(closed).containsExactly("0123456789");
         assertThat(textOf(frames)).isEqualTo("$12\r\nabcdefghijkl\r\n");
@@ -91,7 +91,7 @@ final class RespBufferTest {
         for (String value : List.of("abcdefghijkl", "0123456789")) {
             RespBuffer text = new RespBuffer(Unpooled.buffer());
             text.add(new RawStreamedValue(stored(value)));
-            out.bulk(text);
+            out.writeBulkString(text);
         }
         return frames;
     }

@@ -18,37 +18,38 @@ class RespWriterTest {
 
     @Test
     void strings_encodeToExpectedBytes() {
-        expect(writer -> writer.simple("OK"), "+OK⏎", "+OK⏎");
-        expect(writer -> writer.key(ReplyKey.of("events")), "$6⏎events⏎", "+events⏎");
-        expect(writer -> writer.bulk("é"), "$2⏎é⏎", "$2⏎é⏎");
-        expect(writer -> writer.bulk(new byte[] {}), "$0⏎⏎", "$0⏎⏎");
-        expect(writer -> writer.bulk(new byte[] {'a', '\r', '\n'}), "$3⏎a⏎⏎", "$3⏎a⏎⏎");
-        expect(writer -> writer.verbatim("a\r\né"), "$5⏎a⏎é⏎", "=9⏎txt:a⏎é⏎");
+        expect(writer -> writer.writeSimpleString("OK"), "+OK⏎", "+OK⏎");
+        expect(writer -> writer.writeKey(ReplyKey.of("events")), "$6⏎events⏎", "+events⏎");
+        expect(writer -> writer.writeBulkString("é"), "$2⏎é⏎", "$2⏎é⏎");
+        expect(writer -> writer.writeBulkString(new byte[] {}), "$0⏎⏎", "$0⏎⏎");
+        expect(writer -> writer.writeBulkString(new byte[] {'a', '\r', '\n'}), "$3⏎a⏎⏎", "$3⏎a⏎⏎");
+        expect(writer -> writer.writeVerbatimString("a\r\né"), "$5⏎a⏎é⏎", "=9⏎txt:a⏎é⏎");
     }
 
     @Test
     void uuid_encodesToExpectedBytes() {
         expect(
                 writer ->
-                        writer.uuid(SOME.getMostSignificantBits(), SOME.getLeastSignificantBits()),
+                        writer.writeUuid(
+                                SOME.getMostSignificantBits(), SOME.getLeastSignificantBits()),
                 "$36⏎" + SOME + "⏎",
                 "+" + SOME + "⏎");
         expect(
-                writer -> writer.uuid(-1, 0),
+                writer -> writer.writeUuid(-1, 0),
                 "$36⏎ffffffff-ffff-ffff-0000-000000000000⏎",
                 "+ffffffff-ffff-ffff-0000-000000000000⏎");
     }
 
     @Test
     void aggregates_encodeToExpectedBytes() {
-        expect(writer -> writer.mapHeader(11), "*22⏎", "%11⏎");
-        expect(writer -> writer.arrayHeader(0), "*0⏎", "*0⏎");
-        expect(writer -> writer.setHeader(2), "*2⏎", "~2⏎");
-        expect(writer -> writer.pushHeader(3), "*3⏎", ">3⏎");
-        expect(RespWriter::nullValue, "$-1⏎", "_⏎");
-        expect(RespWriter::nullArray, "*-1⏎", "_⏎");
-        expect(writer -> writer.bool(true), ":1⏎", "#t⏎");
-        expect(writer -> writer.bool(false), ":0⏎", "#f⏎");
+        expect(writer -> writer.writeMapHeader(11), "*22⏎", "%11⏎");
+        expect(writer -> writer.writeArrayHeader(0), "*0⏎", "*0⏎");
+        expect(writer -> writer.writeSetHeader(2), "*2⏎", "~2⏎");
+        expect(writer -> writer.writePushHeader(3), "*3⏎", ">3⏎");
+        expect(RespWriter::writeNull, "$-1⏎", "_⏎");
+        expect(RespWriter::writeNullArray, "*-1⏎", "_⏎");
+        expect(writer -> writer.writeBoolean(true), ":1⏎", "#t⏎");
+        expect(writer -> writer.writeBoolean(false), ":0⏎", "#f⏎");
     }
 
     @ParameterizedTest
@@ -72,7 +73,7 @@ class RespWriterTest {
                 999_999_999_999_999_999L
             })
     void integer_isWrittenInDecimal(long value) {
-        expect(writer -> writer.integer(value), ":" + value + "⏎", ":" + value + "⏎");
+        expect(writer -> writer.writeInteger(value), ":" + value + "⏎", ":" + value + "⏎");
     }
 
     @ParameterizedTest
@@ -89,15 +90,18 @@ class RespWriterTest {
     })
     void number_hasNoExponentOrTrailingZeros(double value, String text) {
         expect(
-                writer -> writer.number(value),
+                writer -> writer.writeDouble(value),
                 "$" + text.length() + "⏎" + text + "⏎",
                 "," + text + "⏎");
     }
 
     @Test
     void lineBreaksInErrorsAndSimpleStrings_becomeSpaces() {
-        expect(writer -> writer.error("ERR a\r\n-OK b\nc"), "-ERR a  -OK b c⏎", "-ERR a  -OK b c⏎");
-        expect(writer -> writer.simple("a\rb"), "+a b⏎", "+a b⏎");
+        expect(
+                writer -> writer.writeError("ERR a\r\n-OK b\nc"),
+                "-ERR a  -OK b c⏎",
+                "-ERR a  -OK b c⏎");
+        expect(writer -> writer.writeSimpleString("a\rb"), "+a b⏎", "+a b⏎");
     }
 
     @Test
@@ -105,16 +109,16 @@ class RespWriterTest {
         String text = "ERR '" + "x".repeat(100_000) + "' is invalid";
         String line = "-ERR '" + "x".repeat(2041) + "..." + "x".repeat(2034) + "' is invalid⏎";
 
-        expect(writer -> writer.error(text), line, line);
+        expect(writer -> writer.writeError(text), line, line);
     }
 
     @Test
     void name_unsafeAsSimpleString_isWrittenAsBulkString() {
-        expect(writer -> writer.name(utf8("s1")), "$2⏎s1⏎", "+s1⏎");
-        expect(writer -> writer.name(utf8("OK")), "$2⏎OK⏎", "$2⏎OK⏎");
-        expect(writer -> writer.name(utf8("ok")), "$2⏎ok⏎", "+ok⏎");
-        expect(writer -> writer.name(utf8("a\rb")), "$3⏎a\rb⏎", "$3⏎a\rb⏎");
-        expect(writer -> writer.name(utf8("a\nb")), "$3⏎a\nb⏎", "$3⏎a\nb⏎");
+        expect(writer -> writer.writeName(utf8("s1")), "$2⏎s1⏎", "+s1⏎");
+        expect(writer -> writer.writeName(utf8("OK")), "$2⏎OK⏎", "$2⏎OK⏎");
+        expect(writer -> writer.writeName(utf8("ok")), "$2⏎ok⏎", "+ok⏎");
+        expect(writer -> writer.writeName(utf8("a\rb")), "$3⏎a\rb⏎", "$3⏎a\rb⏎");
+        expect(writer -> writer.writeName(utf8("a\nb")), "$3⏎a\nb⏎", "$3⏎a\nb⏎");
     }
 
     @Test

@@ -75,7 +75,7 @@ final class SystemStreamTest {
 
     @Test
     void compareAndAppend_otherFailure_throwsWithoutRetry() {
-        node.refuseAppendsWith(new Failure.ShuttingDown());
+        node.rejectAppendsWith(new Failure.ShuttingDown());
 
         assertThatThrownBy(() -> stream.compareAndAppend(() -> changeAt(-1)))
                 .hasMessage("ShuttingDown");

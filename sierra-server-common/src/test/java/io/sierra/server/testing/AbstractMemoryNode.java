@@ -1,7 +1,7 @@
 package io.sierra.server.testing;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.consistency.ConsistentSnapshot;
+import io.sierra.cluster.consistency.ConsistentCut;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.protocol.id.PartitionKeyRule;
@@ -42,7 +42,7 @@ public abstract class AbstractMemoryNode implements Node {
 
     @Override
     public void readIndex(int partitionId, ReadIndexCallback receiver) {
-        receiver.found(reader().watermark(partitionId), null);
+        receiver.onResult(reader().watermark(partitionId), null);
     }
 
     @Override
@@ -53,7 +53,7 @@ public abstract class AbstractMemoryNode implements Node {
     }
 
     @Override
-    public ConsistentSnapshot takeCut(boolean skipsUnavailable) throws IOException {
+    public ConsistentCut takeCut(boolean skipsUnavailable) throws IOException {
         throw new IOException("this node does not support backups");
     }
 

@@ -58,7 +58,7 @@ public final class ClusterStatusFixture {
     public List<Long> lags = List.of(0L, 0L, 0L);
 
     /** Reason why each node is excluded from the cluster, or an empty string. */
-    public List<String> refusals = List.of("", "", "");
+    public List<String> rejections = List.of("", "", "");
 
     /** Replication factor. */
     public int copies = NODES;
@@ -83,7 +83,7 @@ public final class ClusterStatusFixture {
 
     private Member node(int index) {
         return waitsFor.contains(index)
-                ? Member.unseen(index)
+                ? Member.placeholder(index)
                 : new Member(
                         index,
                         !down.contains(index),
@@ -98,7 +98,7 @@ public final class ClusterStatusFixture {
                         NODES,
                         protocols.get(index),
                         clocksAhead.get(index),
-                        refusals.get(index),
+                        rejections.get(index),
                         lags.get(index));
     }
 

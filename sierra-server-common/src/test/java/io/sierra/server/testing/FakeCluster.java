@@ -36,7 +36,7 @@ public final class FakeCluster implements Cluster {
     /** Returns a cluster with a status, in which all local reads are current. */
     public static FakeCluster of(ClusterStatus status) {
         FakeCluster cluster =
-                new FakeCluster(new FakeReadBarriers((receiver, _) -> receiver.found(0, null)));
+                new FakeCluster(new FakeReadBarriers((receiver, _) -> receiver.onResult(0, null)));
         cluster.status = status;
         return cluster;
     }
@@ -50,7 +50,7 @@ public final class FakeCluster implements Cluster {
                         () -> {},
                         Duration.ZERO,
                         /* nanoClock= */ () -> 0);
-        tracker.confirmationOfBarrier().run();
+        tracker.beginBarrierConfirmation().run();
         return tracker;
     }
 
@@ -135,12 +135,12 @@ public final class FakeCluster implements Cluster {
         }
 
         @Override
-        public boolean isConfirmed(int protocol) {
+        public boolean isProtocolConfirmed(int protocol) {
             return true;
         }
 
         @Override
-        public boolean hasDrillPeer() {
+        public boolean hasPeerInRestoreDrill() {
             return false;
         }
 
@@ -160,12 +160,12 @@ public final class FakeCluster implements Cluster {
         }
 
         @Override
-        public Plan planCells() {
+        public Plan planCellMigration() {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public void moveIntoCells() {
+        public void migrateToCells() {
             throw new UnsupportedOperationException();
         }
     }

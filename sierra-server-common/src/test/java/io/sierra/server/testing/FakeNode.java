@@ -68,7 +68,7 @@ public final class FakeNode extends AbstractMemoryNode {
     private volatile @Nullable ObjIntConsumer<ReadIndexCallback> leaders;
 
     /** Whether the node has heard no majority for too long; needs {@link #follow}. */
-    public volatile boolean isCutOff;
+    public volatile boolean isIsolated;
 
     /** Set before a server starts, to let it keep small files. */
     public volatile @Nullable Device directory;
@@ -79,23 +79,23 @@ public final class FakeNode extends AbstractMemoryNode {
     private final LeaderConnectivity connectivity =
             new LeaderConnectivity() {
                 @Override
-                public int firstUnheard(int[] partitionIds) {
+                public int firstUnreachablePartition(int[] partitionIds) {
                     return COMPLETE;
                 }
 
                 @Override
-                public boolean isCutOff() {
-                    return isCutOff;
+                public boolean isIsolated() {
+                    return isIsolated;
                 }
 
                 @Override
-                public CompletableFuture<Void> firstContact() {
+                public CompletableFuture<Void> initialConnectivity() {
                     return firstContact;
                 }
 
                 @Override
-                public Duration patience() {
-                    return ALONE.patience();
+                public Duration isolationTimeout() {
+                    return ALONE.isolationTimeout();
                 }
             };
 
@@ -188,7 +188,7 @@ public final class FakeNode extends AbstractMemoryNode {
     }
 
     /** Rejects appends with the given failure, or accepts them again if it is null. */
-    public void refuseAppendsWith(@Nullable Failure failure) {
+    public void rejectAppendsWith(@Nullable Failure failure) {
         rejection = failure;
     }
 
@@ -223,7 +223,7 @@ public final class FakeNode extends AbstractMemoryNode {
     /** Makes reads of and subscriptions to a partition fail with the given failure. */
     public void failPartition(int partitionId, Failure failure) {
         failedPartitions.put(partitionId, failure);
-        commits.publishBatch(partitioning.bucketOf(partitionId));
+        commits.publishBatchCommitted(partitioning.bucketOf(partitionId));
     }
 
     @Override
@@ -288,7 +288,7 @@ public final class FakeNode extends AbstractMemoryNode {
     public NodeAvailability availability() {
         return new NodeAvailability() {
             @Override
-            public String hang() {
+            public String describeClusterThreadHang() {
                 return hang;
             }
 
@@ -332,14 +332,14 @@ public final class FakeNode extends AbstractMemoryNode {
             FakePartition partition = partitions.get(partitionOf(request));
             Failure failure = appendFailure;
             request.sink()
-                    .completed(
+                    .onCompleted(
                             request,
                             failure == null ? partition.append(request) : new Refused(failure));
             sinks.add(request.sink());
         }
         sinks.forEach(AppendSink::flush);
         for (AppendRequest request : batch) {
-            commits.publishBatch(partitioning.bucketOf(partitionOf(request)));
+            commits.publishBatchCommitted(partitioning.bucketOf(partitionOf(request)));
         }
     }
 }

@@ -14,9 +14,11 @@ final class ByteSearchTest {
                 byte[] text = new byte[end + 1];
                 Arrays.fill(text, 1, end, (byte) ' ');
                 text[at] = (byte) value;
-                assertThat(ByteSearch.nonAscii(text, 1, end)).isEqualTo(value > 127 ? at : end);
-                assertThat(ByteSearch.control(text, 1, end)).isEqualTo(value < 32 ? at : end);
-                assertThat(ByteSearch.jsonSpecial(text, 1, end))
+                assertThat(ByteSearch.indexOfNonAscii(text, 1, end))
+                        .isEqualTo(value > 127 ? at : end);
+                assertThat(ByteSearch.indexOfControlCharacter(text, 1, end))
+                        .isEqualTo(value < 32 ? at : end);
+                assertThat(ByteSearch.indexOfJsonSpecial(text, 1, end))
                         .isEqualTo(value < 32 || value == '"' || value == '\\' ? at : end);
             }
         }

@@ -81,7 +81,7 @@ class JsonValidatorTest {
 
     @Test
     void bytesBeyondLength_areIgnored() {
-        assertThat(document.is(new byte[] {'1', '2', 'x'}, 2)).isTrue();
+        assertThat(document.isValid(new byte[] {'1', '2', 'x'}, 2)).isTrue();
     }
 
     @Test
@@ -118,7 +118,7 @@ class JsonValidatorTest {
 
     private boolean isDocument(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        return document.is(utf8, utf8.length);
+        return document.isValid(utf8, utf8.length);
     }
 
     private static boolean isDocumentForJackson(String text) {

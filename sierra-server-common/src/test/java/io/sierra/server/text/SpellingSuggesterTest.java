@@ -20,6 +20,6 @@ class SpellingSuggesterTest {
     void distance_countsTypos(String word, int typos) {
         assertThat(SpellingSuggester.distance(word, "PAYLOAD")).isEqualTo(typos);
         assertThat(SpellingSuggester.distance("PAYLOAD", word)).isEqualTo(typos);
-        assertThat(SpellingSuggester.isOneSlip(word, "PAYLOAD")).isEqualTo(typos == 1);
+        assertThat(SpellingSuggester.isOneEditApart(word, "PAYLOAD")).isEqualTo(typos == 1);
     }
 }

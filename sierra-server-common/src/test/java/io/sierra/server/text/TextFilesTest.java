@@ -25,14 +25,14 @@ final class TextFilesTest {
         String message = "a.txt is not UTF-8 in line " + line + ": save it as UTF-8";
 
         assertThatThrownBy(() -> TextFiles.decode("a.txt", bytes)).hasMessage(message);
-        assertThatThrownBy(() -> TextFiles.checkStart("a.txt", bytes)).hasMessage(message);
+        assertThatThrownBy(() -> TextFiles.checkEncoding("a.txt", bytes)).hasMessage(message);
     }
 
     @Test
     void incompleteLastCharacter_isAllowedOnlyInTheStartOfAFile() throws NotUtf8Exception {
         byte[] bytes = Arrays.copyOf("aö".getBytes(UTF_8), 2);
 
-        TextFiles.checkStart("a.txt", bytes);
+        TextFiles.checkEncoding("a.txt", bytes);
         assertThatThrownBy(() -> TextFiles.decode("a.txt", bytes))
                 .isInstanceOf(NotUtf8Exception.class);
     }

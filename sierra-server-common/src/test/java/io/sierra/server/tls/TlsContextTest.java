@@ -59,7 +59,8 @@ final class TlsContextTest {
                                 + Files.readString(server.key())
                                 + Files.readString(server.certificate()));
 
-        assertThat(load(server.certificate(), server.key(), null).end()).isAfter(Instant.now());
+        assertThat(load(server.certificate(), server.key(), null).certificateExpiry())
+                .isAfter(Instant.now());
         assertThat(load(both, null, null).current().isServer()).isTrue();
         assertThat(load(server.store(), null, password).current().isServer()).isTrue();
     }
@@ -179,7 +180,7 @@ final class TlsContextTest {
         Path key = directory.resolve("current.key");
         copy(server, certificate, key);
         try (TlsContext context = load(certificate, key, null)) {
-            context.followFiles(Duration.ofMillis(20));
+            context.watchFiles(Duration.ofMillis(20));
             SslContext first = context.current();
 
             copy(other, certificate, key);
@@ -188,12 +189,12 @@ final class TlsContextTest {
 
             Files.writeString(certificate, "x");
             Files.delete(key);
-            await(() -> !context.isCurrent());
+            await(() -> !context.isUpToDate());
             assertThat(context.current()).isSameAs(second);
 
             copy(server, certificate, key);
             await(() -> !context.current().equals(second));
-            assertThat(context.isCurrent()).isTrue();
+            assertThat(context.isUpToDate()).isTrue();
         }
     }
 

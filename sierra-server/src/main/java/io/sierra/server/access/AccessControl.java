@@ -94,8 +94,8 @@ public final class AccessControl implements AutoCloseable {
     }
 
     private void onStreamChanged() {
-        store.publish();
-        boolean isLocked = store.isDefaultLocked();
+        store.refreshAccounts();
+        boolean isLocked = store.isDefaultUserLocked();
         if (isLocked && !wasDefaultLocked) {
             LOG.warn(
                     "the default user cannot log in: {} (docs/operate/security.md)",
@@ -129,10 +129,10 @@ public final class AccessControl implements AutoCloseable {
     }
 
     /** Logs a warning if every client that can reach {@code address} has full access. */
-    public void warnOfOpenDoor(InetAddress address) {
+    public void warnIfUnprotected(InetAddress address) {
         if (!protectedMode.isOn()
                 && !address.isLoopbackAddress()
-                && accounts.everybody().user().isOpen()) {
+                && accounts.defaultAccount().user().allowsPasswordlessLogin()) {
             LOG.warn(
                     "no password is set and protected mode is off: every client that can connect"
                             + " may read and write all data (docs/operate/security.md)");
@@ -147,22 +147,22 @@ public final class AccessControl implements AutoCloseable {
         return accounts;
     }
 
-    public PasswordVerifier logins() {
+    public PasswordVerifier passwordVerifier() {
         return logins;
     }
 
     /** Returns true once the accounts are loaded. Until then, no client may read or append. */
-    public boolean areUsersKnown() {
-        return !store.needsStream() || stream.isLoaded();
+    public boolean areUsersLoaded() {
+        return !store.dependsOnUserStream() || stream.isLoaded();
     }
 
     /** Returns true if the store requires a login, but this node has no default password. */
-    public boolean isDefaultLocked() {
-        return store.isDefaultLocked();
+    public boolean isDefaultUserLocked() {
+        return store.isDefaultUserLocked();
     }
 
     /** Returns true if a command touches no data, so it may run before accounts are loaded. */
-    public boolean isHarmless(String command) {
+    public boolean isAllowedBeforeUsersLoad(String command) {
         return preLoadPermissions.allows(command);
     }
 
@@ -177,18 +177,20 @@ public final class AccessControl implements AutoCloseable {
     }
 
     /** Returns true if a provisional login may be outdated, and must get no further events. */
-    public boolean distrustsProvisionalLogins() {
+    public boolean areProvisionalLoginsStale() {
         return !confirmation.isConfirmed() || confirmation.isRejoining();
     }
 
     /** Returns true if a node that has just started still expects its users to be confirmed. */
-    public boolean isConfirmationPending() {
+    public boolean isUserConfirmationPending() {
         return confirmation.isPending();
     }
 
     /** Returns true if the last known users may run a command while they are unconfirmed. */
     public boolean acceptsUnconfirmedUsers(String command) {
-        return isHarmless(command) || command.equals("discard") || command.equals(RECOVERY_COMMAND);
+        return isAllowedBeforeUsersLoad(command)
+                || command.equals("discard")
+                || command.equals(RECOVERY_COMMAND);
     }
 
     /** Returns true if a user may diagnose or recover a node, and so may log in unconfirmed. */
@@ -198,16 +200,16 @@ public final class AccessControl implements AutoCloseable {
 
     /** Blocks until the accounts are loaded; returns false on timeout. Not for event loops. */
     public boolean awaitUsers(long millis) {
-        return !store.needsStream() || stream.awaitLoaded(millis);
+        return !store.dependsOnUserStream() || stream.awaitLoaded(millis);
     }
 
-    /** Blocks while {@link #isConfirmationPending}. */
-    public void awaitConfirmation() {
+    /** Blocks while {@link #isUserConfirmationPending}. */
+    public void awaitUserConfirmation() {
         confirmation.awaitFirst();
     }
 
     /** Returns true if the accounts always reflect all acknowledged changes. */
-    public boolean isAlwaysCurrent() {
+    public boolean areUsersAlwaysCurrent() {
         return hasUsersFile || node.cluster() == null;
     }
 
@@ -223,30 +225,30 @@ public final class AccessControl implements AutoCloseable {
     }
 
     /** Applies ACL rules to a new or existing user, or throws without a change. May block. */
-    public void change(String name, List<byte[]> rules) throws AclRuleException {
+    public void setUser(String name, List<byte[]> rules) throws AclRuleException {
         if (name.isEmpty() || name.chars().anyMatch(c -> c <= ' ' || c == 0x7f)) {
             throw new AclRuleException("Usernames can't contain spaces or null characters");
         }
         accounts.memory().requireRoomFor(rules);
-        store.change(name, rules);
+        store.setUser(name, rules);
     }
 
     /** Deletes a user, or throws without a change; returns true if the user existed. May block. */
-    public boolean delete(String name) throws AclRuleException {
+    public boolean deleteUser(String name) throws AclRuleException {
         if (name.equals(User.DEFAULT)) {
             throw new AclRuleException("The 'default' user cannot be removed");
         }
-        return store.delete(name);
+        return store.deleteUser(name);
     }
 
     /** Writes the users file ({@code ACL SAVE}). */
-    public void save() throws AclRuleException, IOException {
-        store.save();
+    public void saveUsersFile() throws AclRuleException, IOException {
+        store.saveUsersFile();
     }
 
     /** Reloads the users file ({@code ACL LOAD}). */
-    public void load() throws AclRuleException, IOException {
-        store.load();
+    public void loadUsersFile() throws AclRuleException, IOException {
+        store.loadUsersFile();
     }
 
     @Override
@@ -259,7 +261,7 @@ public final class AccessControl implements AutoCloseable {
      * Returns true if the stream is {@code $retention} and the store has retention enabled. Until
      * then, applications written for earlier releases may keep using a stream of that name.
      */
-    public boolean isTakenForRules(StreamId stream) {
+    public boolean isReservedForRetention(StreamId stream) {
         return stream.utf8()[0] == '$'
                 && stream.equals(SystemStreams.RETENTION)
                 && node.features().contains(FormatFeatures.EXPIRED);

@@ -33,7 +33,7 @@ public final class Account {
     }
 
     /** Returns the user if any restriction applies, or null if the user has full access. */
-    public @Nullable User limits() {
+    public @Nullable User userIfRestricted() {
         return permissions.limits();
     }
 

@@ -25,7 +25,7 @@ public final class AccountRegistry {
     }
 
     /** Returns the default account, which connections use before they log in. */
-    public Account everybody() {
+    public Account defaultAccount() {
         return everybody;
     }
 
@@ -42,7 +42,7 @@ public final class AccountRegistry {
     }
 
     /** Sets the only listener, which receives the accounts that were changed or deleted. */
-    public void onChange(Consumer<Set<Account>> newListener) {
+    public void setChangeListener(Consumer<Set<Account>> newListener) {
         listener = newListener;
     }
 

@@ -23,7 +23,7 @@ public final class AclCommandCatalog {
 
     public AclCommandCatalog(CommandTable table) {
         for (CommandSpec command : table.all()) {
-            List<CommandSpec> parts = new ArrayList<>(command.withSubcommands());
+            List<CommandSpec> parts = new ArrayList<>(command.selfAndSubcommands());
             if (parts.size() > 1 && command.arity() < -1) {
                 parts.removeFirst(); // the command cannot run without a subcommand
             }
@@ -57,7 +57,7 @@ public final class AclCommandCatalog {
     }
 
     /** Returns the commands of a category (given without {@code @}), or null if it is unknown. */
-    public @Nullable Set<String> inCategory(String category) {
+    public @Nullable Set<String> commandsInCategory(String category) {
         return named("@" + category);
     }
 }

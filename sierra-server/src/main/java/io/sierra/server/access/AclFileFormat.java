@@ -80,7 +80,7 @@ final class AclFileFormat {
     static String format(Collection<User> users, String... comments) {
         return Stream.concat(
                         Stream.of(comments).map(comment -> "# " + comment),
-                        users.stream().map(User::line))
+                        users.stream().map(User::toAclLine))
                 .collect(Collectors.joining("\n", "", "\n"));
     }
 }

@@ -63,7 +63,7 @@ public final class AuthorizedEventReader implements EventReader {
     public static EventFilter filter(Account account) {
         EventVisibilityChecker name = new EventVisibilityChecker();
         return event -> {
-            User limits = account.limits();
+            User limits = account.userIfRestricted();
             return limits == null || name.isVisibleTo(limits, event);
         };
     }
@@ -74,8 +74,8 @@ public final class AuthorizedEventReader implements EventReader {
     }
 
     @Override
-    public SequenceJumps jumps(int partitionId) throws IOException {
-        return reader.jumps(partitionId);
+    public SequenceJumps sequenceJumps(int partitionId) throws IOException {
+        return reader.sequenceJumps(partitionId);
     }
 
     @Override
@@ -147,15 +147,15 @@ public final class AuthorizedEventReader implements EventReader {
     }
 
     @Override
-    public long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+    public long generationStartVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
-        return reader.generationStart(streamId, partitionKey, watermark);
+        return reader.generationStartVersion(streamId, partitionKey, watermark);
     }
 
     @Override
-    public TrimTombstoneMetadata trimHistory(
+    public TrimTombstoneMetadata latestTrimMetadata(
             StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
-        return reader.trimHistory(streamId, partitionKey, watermark);
+        return reader.latestTrimMetadata(streamId, partitionKey, watermark);
     }
 
     @Override
@@ -217,26 +217,26 @@ public final class AuthorizedEventReader implements EventReader {
             throws IOException {
         List<ListedStream> found = new ArrayList<>();
         int pages = 0;
-        for (byte[] prefix : user.prefixesWithin(range.prefix())) {
+        for (byte[] prefix : user.readablePrefixesUnder(range.prefix())) {
             StreamNameRange rest = new StreamNameRange(prefix, range.after());
             boolean hasMore = true;
             while (hasMore && found.size() <= count) {
                 if (pages > 0) {
-                    ReadCancellation.requireWanted();
+                    ReadCancellation.throwIfCancelled();
                 }
                 StreamListPage page =
                         reader.listStreams(rest, Math.max(count + 1, MIN_LISTED), watermarks);
                 page.streams().stream()
-                        .filter(stream -> user.sees(stream.streamId()))
+                        .filter(stream -> user.mayRead(stream.streamId()))
                         .forEach(found::add);
                 hasMore = page.hasMore();
                 if (hasMore && ++pages > MAX_INLINE_PAGES) {
                     if (!found.isEmpty() && found.size() <= count) {
-                        return new StreamListPage(found, page.goesOnAfter());
+                        return new StreamListPage(found, page.resumeAfter());
                     }
                     checkScanBudget(pages);
                 }
-                rest = hasMore ? rest.after(page.goesOnAfter().orElseThrow().utf8()) : rest;
+                rest = hasMore ? rest.after(page.resumeAfter().orElseThrow().utf8()) : rest;
             }
         }
         return StreamListPage.merge(List.of(new StreamListPage(found, Optional.empty())), count);
@@ -249,10 +249,10 @@ public final class AuthorizedEventReader implements EventReader {
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
-        if (!ReadCancellation.hasOwnThread()) {
+        if (!ReadCancellation.isOnDedicatedThread()) {
             throw new WouldBlockException(); // checking many streams may be slow
         }
-        if ((prefix.length > 0 && by != EventGrouping.NONE) || !user.seesEveryStream()) {
+        if ((prefix.length > 0 && by != EventGrouping.NONE) || !user.mayReadAllStreams()) {
             return EventReader.super.countEvents(prefix, by, watermarks);
         }
         byte[] hidden = UserStream.ID.utf8();
@@ -272,7 +272,7 @@ public final class AuthorizedEventReader implements EventReader {
                     "too many streams had to be scanned to find the streams that this user may"
                             + " read: narrow the search with PREFIX");
         }
-        if (!ReadCancellation.hasOwnThread()) {
+        if (!ReadCancellation.isOnDedicatedThread()) {
             throw new WouldBlockException();
         }
     }
@@ -280,7 +280,7 @@ public final class AuthorizedEventReader implements EventReader {
     private final class FilteredScan implements EventVisitor {
         private final EventVisibilityChecker name = new EventVisibilityChecker();
         private final EventVisitor visitor;
-        private final boolean hasOwnThread = ReadCancellation.hasOwnThread();
+        private final boolean hasOwnThread = ReadCancellation.isOnDedicatedThread();
         private boolean isAborted;
         private long remaining;
         private long consecutiveHidden;
@@ -293,7 +293,7 @@ public final class AuthorizedEventReader implements EventReader {
         /** Throws if the scan stopped early because of too many hidden events. */
         void throwIfAborted() throws IOException {
             if (isAborted) {
-                ReadCancellation.requireWanted();
+                ReadCancellation.throwIfCancelled();
                 throw new WouldBlockException();
             }
         }
@@ -304,7 +304,7 @@ public final class AuthorizedEventReader implements EventReader {
                 consecutiveHidden++;
                 isAborted =
                         consecutiveHidden >= MAX_INLINE_HIDDEN_EVENTS
-                                && (!hasOwnThread || ReadCancellation.isAbandoned());
+                                && (!hasOwnThread || ReadCancellation.isCancelled());
                 return !isAborted;
             }
             consecutiveHidden = 0;

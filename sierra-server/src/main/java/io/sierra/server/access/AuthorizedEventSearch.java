@@ -29,7 +29,7 @@ final class AuthorizedEventSearch implements EventVisitor {
     public boolean onEvent(EventView event) {
         boolean isVisible = name.isVisibleTo(user, event);
         scanBudget -= isVisible ? TextSearch.costOf(event) : 1;
-        if (isVisible && search.isIn(event) && (!visitor.onEvent(event) || --remaining == 0)) {
+        if (isVisible && search.matches(event) && (!visitor.onEvent(event) || --remaining == 0)) {
             return false;
         }
         return scanBudget > 0;

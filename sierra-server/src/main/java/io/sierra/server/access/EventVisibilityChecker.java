@@ -13,6 +13,6 @@ final class EventVisibilityChecker {
 
     boolean isVisibleTo(User user, EventView event) {
         event.copyStreamId(streamId.clear());
-        return user.sees(streamId.array(), streamId.position());
+        return user.mayRead(streamId.array(), streamId.position());
     }
 }

@@ -40,7 +40,7 @@ final class FileUserStore implements UserStore {
         } catch (IOException | AclRuleException e) {
             throw new WrongSettingException("cannot read the users file: " + e.getMessage(), e);
         }
-        publish();
+        refreshAccounts();
         TrimPermissionWarning.log(accounts.all());
     }
 
@@ -48,21 +48,21 @@ final class FileUserStore implements UserStore {
     @Override
     public boolean requiresLogin() {
         User user = defined.get(User.DEFAULT);
-        return user != null && !(user.isOpen() && user.isUnlimited());
+        return user != null && !(user.allowsPasswordlessLogin() && user.isUnlimited());
     }
 
     @Override
-    public boolean needsStream() {
+    public boolean dependsOnUserStream() {
         return !defined.containsKey(User.DEFAULT);
     }
 
     @Override
-    public boolean isDefaultLocked() {
-        return needsStream() && stream.list().isDefaultLocked();
+    public boolean isDefaultUserLocked() {
+        return dependsOnUserStream() && stream.list().isDefaultLocked();
     }
 
     @Override
-    public synchronized void publish() {
+    public synchronized void refreshAccounts() {
         accounts.replace(users());
     }
 
@@ -74,7 +74,7 @@ final class FileUserStore implements UserStore {
     }
 
     @Override
-    public void change(String name, List<byte[]> changes) throws AclRuleException {
+    public void setUser(String name, List<byte[]> changes) throws AclRuleException {
         apply(name, changes);
         // Not under the lock, which the stream takes to publish.
         if (name.equals(User.DEFAULT) && requiresLogin()) {
@@ -86,7 +86,7 @@ final class FileUserStore implements UserStore {
 
     private synchronized void apply(String name, List<byte[]> changes) throws AclRuleException {
         User old =
-                name.equals(User.DEFAULT) && isDefaultLocked()
+                name.equals(User.DEFAULT) && isDefaultUserLocked()
                         ? stream.list()
                                 .storedDefault()
                                 .withPasswords(/* noneNeeded= */ false, List.of())
@@ -98,7 +98,7 @@ final class FileUserStore implements UserStore {
     }
 
     @Override
-    public synchronized boolean delete(String name) {
+    public synchronized boolean deleteUser(String name) {
         Map<String, User> users = new LinkedHashMap<>(defined);
         boolean existed = users.remove(name) != null;
         define(users);
@@ -107,16 +107,16 @@ final class FileUserStore implements UserStore {
 
     private synchronized void define(Map<String, User> users) {
         defined = users;
-        publish();
+        refreshAccounts();
     }
 
     @Override
-    public synchronized void save() throws IOException {
+    public synchronized void saveUsersFile() throws IOException {
         OwnerOnlyFileWriter.write(file, AclFileFormat.format(new TreeMap<>(users()).values()));
     }
 
     @Override
-    public void load() throws AclRuleException, IOException {
+    public void loadUsersFile() throws AclRuleException, IOException {
         Map<String, User> users = read();
         if (!users.containsKey(User.DEFAULT) && !stream.isLoaded()) {
             throw new AclRuleException(NOT_LOADED);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoginRateLimiter {
     /** Returned by {@link #begin} if too many attempts are already waiting. */
-    static final long REFUSED = -1;
+    static final long REJECTED = -1;
 
     private static final int BURST = 10;
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -56,12 +56,12 @@ final class LoginRateLimiter {
         return waitFor(busyUntil.get(clientKey)) > 0;
     }
 
-    /** Counts a login attempt. Returns the nanoseconds to delay it, or {@link #REFUSED}. */
+    /** Counts a login attempt. Returns the nanoseconds to delay it, or {@link #REJECTED}. */
     synchronized long begin(String clientKey) {
         Long until = busyUntil.get(clientKey);
         long wait = waitFor(until);
         if (wait > MAX_WAIT_NANOS) {
-            return REFUSED;
+            return REJECTED;
         }
         long now = nanoTime.getAsLong();
         long from = until == null || until - now < 0 ? now : until;

@@ -21,7 +21,7 @@ final class OwnerOnlyFileWriter {
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
         };
         Path written =
-                InodeExhaustionDetector.explaining(() ->
+                InodeExhaustionDetector.runWithDiagnosis(() ->
                         Files.createTempFile(
                                 target.getParent(),
                                 target.getFileName().toString(),
@@ -32,7 +32,7 @@ final class OwnerOnlyFileWriter {
             if (isPosix && Files.exists(target)) {
                 Files.setPosixFilePermissions(written, Files.getPosixFilePermissions(target));
             }
-            FileOwnership.assign(written);
+            FileOwnership.assignOwner(written);
             Files.move(written, target, StandardCopyOption.REPLACE_EXISTING);
         } finally {
             Files.deleteIfExists(written);

@@ -62,7 +62,7 @@ public final class PasswordVerifier implements AutoCloseable {
         record LoggedIn(Account account) implements Outcome {}
 
         /** The name or password is wrong, or the user is disabled. */
-        record Refused() implements Outcome {}
+        record Rejected() implements Outcome {}
 
         /** The password was not verified, because the address has too many failed attempts. */
         record TooMany() implements Outcome {}
@@ -82,14 +82,14 @@ public final class PasswordVerifier implements AutoCloseable {
     public void check(
             InetAddress address, String name, byte[] password, Consumer<Outcome> receiver) {
         Account account = accounts.find(name);
-        if (account != null && account.user().isOpen()) {
+        if (account != null && account.user().allowsPasswordlessLogin()) {
             receiver.accept(new Outcome.LoggedIn(account));
             return;
         }
         if (password.length > MAX_PASSWORD_BYTES
                 || (account == null && name.length() > MAX_PASSWORD_BYTES)) {
             logRateLimited(address, name, "the user name or password is too long");
-            receiver.accept(new Outcome.Refused());
+            receiver.accept(new Outcome.Rejected());
             return;
         }
         String clientKey = LoginRateLimiter.clientKey(address, account == null ? "" : name);
@@ -107,7 +107,7 @@ public final class PasswordVerifier implements AutoCloseable {
                 String.join(" ", clientKey, KeyedHash.of(name.getBytes(UTF_8)), fingerprint);
         if (passwords.equals(rejectedCache.get(attempt))) {
             logRateLimited(address, name, "same wrong password as in an earlier attempt");
-            receiver.accept(new Outcome.Refused());
+            receiver.accept(new Outcome.Rejected());
             return;
         }
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
@@ -125,7 +125,7 @@ public final class PasswordVerifier implements AutoCloseable {
                                 receiver.accept(new Outcome.LoggedIn(account));
                             } else {
                                 logRejection(address, name, WRONG_CREDENTIALS);
-                                receiver.accept(new Outcome.Refused());
+                                receiver.accept(new Outcome.Rejected());
                             }
                         });
     }
@@ -139,7 +139,7 @@ public final class PasswordVerifier implements AutoCloseable {
             String fingerprint,
             CompletableFuture<Boolean> answer) {
         long waitNanos = rateLimiter.begin(clientKey);
-        if (waitNanos == LoginRateLimiter.REFUSED) {
+        if (waitNanos == LoginRateLimiter.REJECTED) {
             inFlight.remove(attempt);
             answer.complete(false);
             return false;

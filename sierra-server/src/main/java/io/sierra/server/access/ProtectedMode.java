@@ -42,7 +42,7 @@ public record ProtectedMode(boolean isOn, boolean isInContainer) {
     }
 
     /** Returns the error reply to a client that is not trusted. */
-    public String denial() {
+    public String denialMessage() {
         return DENIED + (isInContainer ? ADVICE_IN_CONTAINER : ADVICE);
     }
 }

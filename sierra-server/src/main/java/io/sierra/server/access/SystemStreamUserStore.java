@@ -27,7 +27,7 @@ final class SystemStreamUserStore implements UserStore {
     private boolean hasCheckedPermissions;
 
     /**
-     * Creates a store that publishes nothing until {@link #publish}.
+     * Creates a store that publishes nothing until {@link #refreshAccounts}.
      *
      * @param defaultPassword overrides the default user's stored password; null for no override
      */
@@ -50,17 +50,17 @@ final class SystemStreamUserStore implements UserStore {
     }
 
     @Override
-    public boolean needsStream() {
+    public boolean dependsOnUserStream() {
         return true;
     }
 
     @Override
-    public boolean isDefaultLocked() {
+    public boolean isDefaultUserLocked() {
         return defaultPassword == null && stream.list().isDefaultLocked();
     }
 
     @Override
-    public void publish() {
+    public void refreshAccounts() {
         UserList list = stream.list();
         Map<String, User> effective = new LinkedHashMap<>(list.users());
         effective.put(
@@ -75,13 +75,15 @@ final class SystemStreamUserStore implements UserStore {
         }
         if (list.version() != UserListTracker.UNKNOWN) {
             confirmation.onApplied(list.version(), accounts.all());
-            confirmation.setOpenByCache(!stream.hasRead() && accounts.everybody().user().isOpen());
+            confirmation.setOpenByCache(
+                    !stream.hasRead()
+                            && accounts.defaultAccount().user().allowsPasswordlessLogin());
         }
     }
 
     @Override
-    public void change(String name, List<byte[]> changes) throws AclRuleException {
-        var _ = write(USER_SET, latest -> changed(latest, name, changes).line());
+    public void setUser(String name, List<byte[]> changes) throws AclRuleException {
+        var _ = write(USER_SET, latest -> changed(latest, name, changes).toAclLine());
         if (AclRuleParser.waivesLogin(name, changes)) {
             stream.waiveLogin();
             requireMajorityAfterChange();
@@ -112,7 +114,7 @@ final class SystemStreamUserStore implements UserStore {
     }
 
     @Override
-    public boolean delete(String name) throws AclRuleException {
+    public boolean deleteUser(String name) throws AclRuleException {
         stream.requireLatest(); // the user may be new
         return write(USER_DELETED, latest -> latest.users().containsKey(name) ? name : null);
     }
@@ -148,12 +150,12 @@ final class SystemStreamUserStore implements UserStore {
     }
 
     @Override
-    public void save() throws AclRuleException {
+    public void saveUsersFile() throws AclRuleException {
         throw noFile();
     }
 
     @Override
-    public void load() throws AclRuleException {
+    public void loadUsersFile() throws AclRuleException {
         throw noFile();
     }
 

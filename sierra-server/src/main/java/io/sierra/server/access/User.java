@@ -92,7 +92,7 @@ public record User(
     }
 
     /** Returns true if any client can log in as this user, without a password. */
-    public boolean isOpen() {
+    public boolean allowsPasswordlessLogin() {
         return isOn && needsNoPassword;
     }
 
@@ -106,11 +106,11 @@ public record User(
     }
 
     /** Returns true if every password that logs in as {@code earlier} also logs in as this user. */
-    public boolean acceptsLoginsOf(User earlier) {
-        return isOpen()
+    public boolean acceptsAllPasswordsOf(User earlier) {
+        return allowsPasswordlessLogin()
                 || (isOn
                         && !earlier.needsNoPassword
-                        && passwordTexts().containsAll(earlier.passwordTexts()));
+                        && passwordHashes().containsAll(earlier.passwordHashes()));
     }
 
     private static boolean isEverything(List<AclNamePattern> patterns) {
@@ -123,12 +123,12 @@ public record User(
     }
 
     /** Returns true if the user may read all streams, apart from {@code $users}. */
-    public boolean seesEveryStream() {
+    public boolean mayReadAllStreams() {
         return streams.stream().anyMatch(pattern -> pattern.isForReading() && pattern.isAny());
     }
 
-    public boolean seesWholeStore() {
-        return seesEveryStream() && readsUsers();
+    public boolean mayReadAllStreamsAndUsers() {
+        return mayReadAllStreams() && readsUsers();
     }
 
     /** A backup needs the password hashes, but a wildcard must not grant them by accident. */
@@ -143,12 +143,12 @@ public record User(
     }
 
     @Override
-    public boolean sees(StreamId stream) {
-        return sees(stream.utf8(), stream.lengthBytes());
+    public boolean mayRead(StreamId stream) {
+        return mayRead(stream.utf8(), stream.lengthBytes());
     }
 
     /** Returns true if the user may read the stream named by the first {@code length} bytes. */
-    boolean sees(byte[] streamId, int length) {
+    boolean mayRead(byte[] streamId, int length) {
         return hasPattern(streamId, length, /* forWriting= */ false);
     }
 
@@ -157,10 +157,10 @@ public record User(
      * result is sorted, and no element is a prefix of another.
      */
     @Override
-    public List<byte[]> prefixesWithin(byte[] prefix) {
+    public List<byte[]> readablePrefixesUnder(byte[] prefix) {
         TreeSet<byte[]> found = new TreeSet<>(Arrays::compareUnsigned);
         for (AclNamePattern pattern : streams) {
-            byte[] start = pattern.names().literalStart();
+            byte[] start = pattern.names().literalPrefix();
             int common = Math.min(start.length, prefix.length);
             if (pattern.isForReading() && Arrays.equals(start, 0, common, prefix, 0, common)) {
                 found.add(start.length > prefix.length ? start : prefix);
@@ -176,16 +176,17 @@ public record User(
 
     /** Returns true if one read pattern covers all streams with this prefix. */
     @Override
-    public boolean seesAllWith(byte[] prefix) {
+    public boolean mayReadAllWithPrefix(byte[] prefix) {
         return streams.stream()
-                .anyMatch(pattern -> pattern.isForReading() && pattern.names().matchesAll(prefix));
+                .anyMatch(pattern ->
+                        pattern.isForReading() && pattern.names().matchesAllWithPrefix(prefix));
     }
 
     /** Returns true if one of the user's read patterns matches only names with this prefix. */
-    public boolean hasReadPatternWithin(byte[] prefix) {
+    public boolean hasReadPatternUnder(byte[] prefix) {
         return streams.stream()
                 .filter(AclNamePattern::isForReading)
-                .map(pattern -> pattern.names().literalStart())
+                .map(pattern -> pattern.names().literalPrefix())
                 .anyMatch(start ->
                         start.length >= prefix.length
                                 && Arrays.equals(
@@ -197,9 +198,10 @@ public record User(
     }
 
     /** Returns true if one write pattern covers all streams with this prefix. */
-    public boolean mayAppendToAllWith(byte[] prefix) {
+    public boolean mayAppendToAllWithPrefix(byte[] prefix) {
         return streams.stream()
-                .anyMatch(pattern -> pattern.isForWriting() && pattern.names().matchesAll(prefix));
+                .anyMatch(pattern ->
+                        pattern.isForWriting() && pattern.names().matchesAllWithPrefix(prefix));
     }
 
     private boolean hasPattern(byte[] streamId, int length, boolean forWriting) {
@@ -215,36 +217,36 @@ public record User(
     }
 
     /** Returns true if the user may subscribe to the channel. */
-    public boolean mayHear(byte[] channel) {
+    public boolean maySubscribeToChannel(byte[] channel) {
         return channels.stream().anyMatch(p -> p.names().matches(channel, channel.length));
     }
 
     /** Returns true if an ACL rule grants all channels, or exactly this channel pattern. */
-    public boolean mayHearAll(String pattern) {
+    public boolean maySubscribeToPattern(String pattern) {
         return channels.stream().anyMatch(p -> p.isEverything() || p.text().equals(pattern));
     }
 
     /** Returns the stream permissions as space-separated ACL rules. */
-    public String streamText() {
+    public String streamAclRules() {
         return streams.stream().map(AclNamePattern::streamRule).collect(Collectors.joining(" "));
     }
 
     /** Returns the channel permissions as space-separated ACL rules. */
-    public String channelText() {
+    public String channelAclRules() {
         return channels.stream().map(p -> "&" + p.text()).collect(Collectors.joining(" "));
     }
 
     /** Returns the command permissions as space-separated ACL rules. */
-    public String commandText() {
+    public String commandAclRules() {
         return commands.text();
     }
 
-    public List<String> passwordTexts() {
+    public List<String> passwordHashes() {
         return passwords.stream().map(PasswordHash::text).toList();
     }
 
     /** Returns this user as a line of an ACL file: {@code user <name> <rule> …}. */
-    public String line() {
+    public String toAclLine() {
         return "user " + name + " " + ruleText(/* withPasswords= */ true);
     }
 
@@ -254,9 +256,9 @@ public record User(
         Stream<String> open = needsNoPassword && withPasswords ? Stream.of("nopass") : Stream.of();
         Stream<String> permissions =
                 Stream.of(
-                        streamText(),
-                        channels.isEmpty() ? "resetchannels" : channelText(),
-                        commandText());
+                        streamAclRules(),
+                        channels.isEmpty() ? "resetchannels" : channelAclRules(),
+                        commandAclRules());
         return Stream.of(Stream.of(isOn ? "on" : "off"), open, hashes, permissions)
                 .flatMap(part -> part)
                 .filter(part -> !part.isEmpty())

@@ -68,7 +68,7 @@ final class UserCacheFile {
     /** Returns the file's text in the {@link AclFileFormat}; throws if the file is corrupt. */
     private static String textOf(Path file) throws IOException {
         byte[] contents = Files.readAllBytes(file);
-        String text = new String(ChecksummedFile.verified(contents), UTF_8);
+        String text = new String(ChecksummedFile.verifyAndStrip(contents), UTF_8);
         boolean isOfEarlierRelease =
                 !text.contains(TITLE) && text.contains("\nuser " + User.DEFAULT + " ");
         if (!ChecksummedFile.hasChecksum(contents) && !isOfEarlierRelease) {

@@ -29,7 +29,7 @@ record UserList(Map<String, User> users, boolean isLoginRequired, long version) 
 
     /** Returns true if the store requires a login, but its default user would admit everyone. */
     boolean isDefaultLocked() {
-        return isLoginRequired && storedDefault().isOpen();
+        return isLoginRequired && storedDefault().allowsPasswordlessLogin();
     }
 
     /**

@@ -44,8 +44,8 @@ final class UserListBuilder {
      * event says so. The stream has then lost events, in a repair or a recovery.
      */
     boolean hasLostLoginOf(UserList earlier) {
-        return !earlier.effectiveDefault().isOpen()
-                && build().effectiveDefault().isOpen()
+        return !earlier.effectiveDefault().allowsPasswordlessLogin()
+                && build().effectiveDefault().allowsPasswordlessLogin()
                 && lastOpeningVersion < earlier.version();
     }
 

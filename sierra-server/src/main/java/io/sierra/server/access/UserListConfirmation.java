@@ -49,11 +49,12 @@ final class UserListConfirmation {
     }
 
     private boolean hasJustStarted() {
-        return tracker != null && System.nanoTime() - openedNanos < tracker.bound().toNanos();
+        return tracker != null
+                && System.nanoTime() - openedNanos < tracker.maxStaleness().toNanos();
     }
 
     private boolean isOpenToAll(Account account) {
-        return account.user().isOpen() && account.limits() == null;
+        return account.user().allowsPasswordlessLogin() && account.userIfRestricted() == null;
     }
 
     boolean isConfirmed() {
@@ -68,7 +69,7 @@ final class UserListConfirmation {
 
     /** Returns true if new events can reach this node before it has heard of a change of users. */
     boolean isRejoining() {
-        return tracker != null && areLoginsProvisional() && tracker.awaitsReport();
+        return tracker != null && areLoginsProvisional() && tracker.isAwaitingVersionReport();
     }
 
     private boolean isExempt(UserListTracker versions) {
@@ -89,9 +90,9 @@ final class UserListConfirmation {
         return tracker != null && !isExempt(tracker) && tracker.needsBarrier();
     }
 
-    /** See {@link UserListTracker#confirmationOfBarrier}. */
+    /** See {@link UserListTracker#beginBarrierConfirmation}. */
     Runnable ofBarrier() {
-        return tracker == null ? () -> {} : tracker.confirmationOfBarrier();
+        return tracker == null ? () -> {} : tracker.beginBarrierConfirmation();
     }
 
     /** Returns the latest version of the list that any node has reported. */
@@ -109,7 +110,7 @@ final class UserListConfirmation {
     }
 
     private boolean await(BooleanSupplier condition) {
-        long timeoutNanos = tracker == null ? 0 : tracker.bound().toNanos();
+        long timeoutNanos = tracker == null ? 0 : tracker.maxStaleness().toNanos();
         long startNanos = System.nanoTime();
         try {
             while (!condition.getAsBoolean()) {

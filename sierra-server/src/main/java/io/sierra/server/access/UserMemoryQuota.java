@@ -32,7 +32,7 @@ final class UserMemoryQuota {
 
     void update(Collection<User> users) {
         long bytes = users.stream().mapToLong(UserMemoryQuota::bytesOf).sum();
-        budget.add(bytes - heldBytes);
+        budget.forceReserve(bytes - heldBytes);
         heldBytes = bytes;
     }
 

@@ -11,15 +11,15 @@ interface UserStore {
     boolean requiresLogin();
 
     /** Returns true if the users are unknown until the {@link UserStream} is loaded. */
-    boolean needsStream();
+    boolean dependsOnUserStream();
 
     /**
      * Returns true if the store requires a login, but nothing gives the default user a password.
      */
-    boolean isDefaultLocked();
+    boolean isDefaultUserLocked();
 
     /** Updates the accounts after a change of the {@link UserStream}. */
-    void publish();
+    void refreshAccounts();
 
     /**
      * Applies ACL rules to a user, and creates the user if necessary.
@@ -27,14 +27,14 @@ interface UserStore {
      * @throws AclRuleException if a rule is invalid or the storage is unavailable; nothing has
      *     changed
      */
-    void change(String name, List<byte[]> rules) throws AclRuleException;
+    void setUser(String name, List<byte[]> rules) throws AclRuleException;
 
     /** Deletes a user, or throws without a change; returns true if the user existed. */
-    boolean delete(String name) throws AclRuleException;
+    boolean deleteUser(String name) throws AclRuleException;
 
     /** Writes the ACL file. */
-    void save() throws AclRuleException, IOException;
+    void saveUsersFile() throws AclRuleException, IOException;
 
     /** Reloads the ACL file. If the file is invalid, the users stay unchanged. */
-    void load() throws AclRuleException, IOException;
+    void loadUsersFile() throws AclRuleException, IOException;
 }

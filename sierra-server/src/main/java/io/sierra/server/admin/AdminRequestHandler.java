@@ -63,9 +63,9 @@ final class AdminRequestHandler extends SimpleChannelInboundHandler<FullHttpRequ
             return;
         }
         String path = pathOf(request);
-        AdminResponse refusal =
-                path.equals(ConsoleWebSocketUpgrader.PATH) ? console.refusal(request) : null;
-        if (path.equals(ConsoleWebSocketUpgrader.PATH) && refusal == null) {
+        AdminResponse rejection =
+                path.equals(ConsoleWebSocketUpgrader.PATH) ? console.rejection(request) : null;
+        if (path.equals(ConsoleWebSocketUpgrader.PATH) && rejection == null) {
             console.begin(context, request);
             return;
         }
@@ -77,7 +77,7 @@ final class AdminRequestHandler extends SimpleChannelInboundHandler<FullHttpRequ
         }
         AdminResponse page =
                 isGetOrHead
-                        ? refusal == null ? pageOf(path, request.headers()) : refusal
+                        ? rejection == null ? pageOf(path, request.headers()) : rejection
                         : AdminResponse.text(
                                 HttpResponseStatus.METHOD_NOT_ALLOWED,
                                 "method not allowed: use GET or HEAD");

@@ -31,7 +31,7 @@ final class AdminRouter {
     AdminResponse page(String path, HttpHeaders headers) throws IOException {
         String accept = headers.get(HttpHeaderNames.ACCEPT, "");
         return switch (path) {
-            case "/health/live" -> probe("live", node.availability().hang());
+            case "/health/live" -> probe("live", node.availability().describeClusterThreadHang());
             case "/health/ready" -> probe("ready", ReadinessStatus.of(node).reason());
             case METRICS_PATH -> metrics.page(accept);
             case ConsoleLoginKeyStore.PATH -> key(headers);
@@ -50,16 +50,16 @@ final class AdminRouter {
     }
 
     private AdminResponse console(HttpHeaders headers) throws IOException {
-        String refusal = originPolicy.refusalOfHost(headers);
-        return refusal == null
+        String rejection = originPolicy.rejectionOfHost(headers);
+        return rejection == null
                 ? ConsoleFiles.indexPage()
-                : AdminResponse.text(HttpResponseStatus.FORBIDDEN, refusal);
+                : AdminResponse.text(HttpResponseStatus.FORBIDDEN, rejection);
     }
 
     private AdminResponse key(HttpHeaders headers) {
-        String refusal = originPolicy.refusalOfHost(headers);
-        if (refusal != null) {
-            return AdminResponse.text(HttpResponseStatus.FORBIDDEN, refusal);
+        String rejection = originPolicy.rejectionOfHost(headers);
+        if (rejection != null) {
+            return AdminResponse.text(HttpResponseStatus.FORBIDDEN, rejection);
         }
         byte[] key = keys.find(headers.get(ConsoleLoginKeyStore.HEADER, ""));
         return key == null

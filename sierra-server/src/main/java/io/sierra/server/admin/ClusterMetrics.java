@@ -26,7 +26,7 @@ final class ClusterMetrics {
                 "cluster_node_up",
                 "1 if this node can reach the given node and is compatible with it, otherwise 0.",
                 "node",
-                each(cluster, member -> member.takesPart() ? 1 : 0));
+                each(cluster, member -> member.canParticipate() ? 1 : 0));
         out.gauges(
                 "cluster_clock_ahead_seconds",
                 "How far the given node's clock is ahead of this node's clock. Negative if it is"
@@ -37,19 +37,19 @@ final class ClusterMetrics {
                 "cluster_partitions_led",
                 "Number of partitions that the given node leads.",
                 "node",
-                each(cluster, member -> health.ledBy(member.index()).size()));
+                each(cluster, member -> health.partitionsLedBy(member.index()).size()));
         out.gauge(
                 "cluster_partitions_without_leader",
                 "Number of partitions that have no leader and therefore accept no appends.",
-                health.withoutLeader().size());
+                health.leaderlessPartitions().size());
         out.gauge(
                 "cluster_partitions_without_majority",
                 "Number of partitions that cannot commit because they have no quorum.",
-                new QuorumReport(cluster, quorums).withoutQuorum().size());
+                new QuorumReport(cluster, quorums).partitionsWithoutQuorum().size());
         out.gauge(
                 "cluster_partitions_with_few_copies",
                 "Number of partitions with fewer replicas than replication.factor.",
-                health.withFewCopies().size());
+                health.underReplicatedPartitions().size());
         out.counter(
                 "cluster_leader_changes",
                 "Number of leader changes that this node has observed.",
@@ -117,7 +117,7 @@ final class ClusterMetrics {
     private static long toCopy(Partition partition) {
         return partition.lastIndex() < 0 // this node has no replica
                 ? 0
-                : Math.max(0, partition.confirmedIndex() - partition.lastIndex());
+                : Math.max(0, partition.committedIndex() - partition.lastIndex());
     }
 
     private static Map<Integer, Integer> each(

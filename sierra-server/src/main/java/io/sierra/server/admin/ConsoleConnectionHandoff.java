@@ -15,5 +15,5 @@ public interface ConsoleConnectionHandoff {
      *
      * @param codec the handlers that translate between the connection's protocol and RESP
      */
-    void takeOver(Channel channel, List<ChannelHandler> codec);
+    void adoptConnection(Channel channel, List<ChannelHandler> codec);
 }

@@ -26,7 +26,7 @@ record ConsoleOriginPolicy(Set<String> names) {
     }
 
     /** Returns the error text if the Host header is not allowed, or else null. */
-    @Nullable String refusalOfHost(HttpHeaders headers) {
+    @Nullable String rejectionOfHost(HttpHeaders headers) {
         String host = headers.get(HttpHeaderNames.HOST, "");
         Matcher parts = HOST.matcher(host);
         if (parts.matches() && isKnown(parts.group(1), parts.group(2))) {
@@ -47,7 +47,7 @@ record ConsoleOriginPolicy(Set<String> names) {
     }
 
     /** Returns the error text if the request is cross-origin, or else null. */
-    @Nullable String refusalOfOrigin(HttpHeaders headers) {
+    @Nullable String rejectionOfOrigin(HttpHeaders headers) {
         String origin = headers.get(HttpHeaderNames.ORIGIN, "");
         String site = SCHEME.matcher(origin).replaceFirst("");
         boolean isOwn =

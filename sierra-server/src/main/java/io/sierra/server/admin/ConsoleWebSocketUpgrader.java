@@ -55,7 +55,7 @@ final class ConsoleWebSocketUpgrader {
     }
 
     /** Returns the error response if the upgrade is not allowed, or else null. */
-    @Nullable AdminResponse refusal(HttpRequest request) {
+    @Nullable AdminResponse rejection(HttpRequest request) {
         HttpHeaders headers = request.headers();
         boolean isUpgradeRequest =
                 request.method().equals(HttpMethod.GET)
@@ -67,9 +67,9 @@ final class ConsoleWebSocketUpgrader {
             return AdminResponse.text(
                     HttpResponseStatus.BAD_REQUEST, "this URL accepts only WebSocket connections");
         }
-        String reason = originPolicy.refusalOfHost(headers);
+        String reason = originPolicy.rejectionOfHost(headers);
         if (reason == null) {
-            reason = originPolicy.refusalOfOrigin(headers);
+            reason = originPolicy.rejectionOfOrigin(headers);
         }
         return reason == null ? null : AdminResponse.text(HttpResponseStatus.FORBIDDEN, reason);
     }
@@ -116,7 +116,7 @@ final class ConsoleWebSocketUpgrader {
         while (channel.pipeline().last() != null) {
             channel.pipeline().removeLast();
         }
-        entrance.takeOver(channel, codec());
+        entrance.adoptConnection(channel, codec());
     }
 
     private static List<ChannelHandler> codec() {

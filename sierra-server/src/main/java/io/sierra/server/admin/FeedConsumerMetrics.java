@@ -23,11 +23,11 @@ final class FeedConsumerMetrics {
     static void addTo(
             MetricFamilyBuilder out, FeedConsumerRegistry pollers, Node node, long nowNanos) {
         boolean isLagKnown =
-                KnownPartitionEndsCheck.areKnown(node)
+                KnownPartitionEndsCheck.areAllEndsKnown(node)
                         && Arrays.stream(node.partitionIds())
                                 .allMatch(id -> node.reader().cachedJumps(id) != null);
-        long[] ends = node.reader().nearby().watermarks(node.partitioning());
-        ConsumerLagCalculator lag = new ConsumerLagCalculator(node.reader().nearby(), ends);
+        long[] ends = node.reader().localOnly().watermarks(node.partitioning());
+        ConsumerLagCalculator lag = new ConsumerLagCalculator(node.reader().localOnly(), ends);
         Map<Labels, Number> lags = new TreeMap<>();
         Map<Labels, Number> idleTimes = new TreeMap<>();
         pollers.statuses(nowNanos)
@@ -36,7 +36,7 @@ final class FeedConsumerMetrics {
                     String group = Objects.requireNonNullElse(poller.group(), "");
                     Labels labels = Labels.of("group", group, "name", poller.name());
                     if (isLagKnown) {
-                        lags.put(labels, lag.of(poller.progress(ends)));
+                        lags.put(labels, lag.lagOf(poller.progress(ends)));
                     }
                     idleTimes.put(labels, poller.idleNanos(nowNanos) / 1e9);
                 });

@@ -89,7 +89,7 @@ final class MetricsEndpoint {
         Cluster member = node.cluster();
         if (member != null) {
             ClusterStatus cluster = member.status();
-            ClusterMetrics.addTo(families, cluster, node.availability().quorums());
+            ClusterMetrics.addTo(families, cluster, node.availability().quorumStates());
             ClusterMetrics.addCopy(families, ReplicaCopyStatus.of(node, cluster));
         }
         return families.snapshots();

@@ -46,10 +46,10 @@ final class PartitionGroupMetrics {
     }
 
     static void addTo(MetricFamilyBuilder out, GroupManager groups, Node node) {
-        boolean isLagKnown = KnownPartitionEndsCheck.areKnown(node);
+        boolean isLagKnown = KnownPartitionEndsCheck.areAllEndsKnown(node);
         PartitionGroupMetrics all = new PartitionGroupMetrics(groups.clock().millis());
         try {
-            groups.admin().forEachNearby(all::add);
+            groups.admin().forEachLocal(all::add);
         } catch (IOException | RuntimeException e) {
             LOG.debug("omitting consumer group metrics: the groups cannot be read", e);
             return;
@@ -102,7 +102,7 @@ final class PartitionGroupMetrics {
         ConsumerGroup group = status.group();
         lags.put(status.name(), status.lag());
         members.put(status.name(), group.members().size());
-        unreadable.put(status.name(), group.unreadable().size());
+        unreadable.put(status.name(), group.unreadablePartitions().size());
         parked.put(status.name(), counts.parked());
         delayed.put(status.name(), counts.delayed());
         retrying.put(status.name(), counts.retrying());

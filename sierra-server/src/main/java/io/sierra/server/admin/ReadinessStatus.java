@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 record ReadinessStatus(String reason) {
 
     static ReadinessStatus of(Node node) {
-        String hang = node.availability().hang();
+        String hang = node.availability().describeClusterThreadHang();
         if (!hang.isEmpty()) {
             return new ReadinessStatus(hang);
         }
@@ -60,10 +60,10 @@ record ReadinessStatus(String reason) {
             return new ReadinessStatus(node.availability().stallReason());
         }
         int known = cluster.partitions().size();
-        int led = known - new ClusterHealth(cluster).withoutLeader().size();
+        int led = known - new ClusterHealth(cluster).leaderlessPartitions().size();
         return new ReadinessStatus(
                 2 * led < known
                         ? "only %d of %d partitions have a reachable leader".formatted(led, known)
-                        : node.availability().brokenLink());
+                        : node.availability().describeBrokenLink());
     }
 }

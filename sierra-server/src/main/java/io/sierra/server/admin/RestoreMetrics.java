@@ -14,7 +14,7 @@ final class RestoreMetrics {
         out.gauge(
                 "restore_holds_deadlines",
                 "1 while the deadlines of a restored store wait for ERESTORE DEADLINES.",
-                state.holdsDeadlines() ? 1 : 0);
+                state.areOldDeadlinesPaused() ? 1 : 0);
         out.gauge(
                 "sealed",
                 "1 if the store rejects appends, because a restored store has replaced it.",

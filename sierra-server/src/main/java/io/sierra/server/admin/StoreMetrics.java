@@ -76,7 +76,7 @@ final class StoreMetrics {
                 "retention_clock_in_doubt",
                 "1 while DAYS retention policies are paused until an operator confirms the clock,"
                         + " otherwise 0.",
-                ages == null || ages.watch().jumpMillis() == 0 ? 0 : 1);
+                ages == null || ages.clockJumpDetector().jumpMillis() == 0 ? 0 : 1);
     }
 
     private static void backPressure(MetricFamilyBuilder out, BackPressureCounts counts) {
@@ -136,22 +136,22 @@ final class StoreMetrics {
                 "Unix time at which the last successful backup of this node completed, or the"
                     + " recovery point of a continuous backup through this node. 0 if no backup is"
                     + " known.",
-                times.last().map(Instant::getEpochSecond).orElse(0L));
+                times.lastBackupTime().map(Instant::getEpochSecond).orElse(0L));
         out.gauges(
                 "backup_timestamp_seconds",
                 "Unix time of the last successful backup of each kind through this node:"
                         + " continuous, address or dir. Absent if the kind is unused or retired.",
                 "kind",
-                secondsByKind(times::last));
+                secondsByKind(times::lastBackupTime));
         out.gauges(
                 "backup_retired_timestamp_seconds",
                 "Unix time of the last ECUT RETIRE of each kind on this node.",
                 "kind",
-                secondsByKind(times::lastRetirement));
+                secondsByKind(times::lastRetirementTime));
         out.gauge(
                 "backup_interval_seconds",
                 "Interval of the continuous backup through this node. 0 if unknown.",
-                times.interval().toMillis() / 1e3);
+                times.continuousBackupInterval().toMillis() / 1e3);
     }
 
     private static Map<String, Double> secondsByKind(

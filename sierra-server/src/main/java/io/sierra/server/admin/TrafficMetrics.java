@@ -27,7 +27,8 @@ final class TrafficMetrics {
 
     private static void connections(
             MetricFamilyBuilder out, ClientListenerStatus frontEnd, ServerMetrics metrics) {
-        out.gauge("connections", "Number of open client connections.", metrics.connected());
+        out.gauge(
+                "connections", "Number of open client connections.", metrics.openConnectionCount());
         out.gauge(
                 "connections_limit",
                 "Maximum number of concurrent client connections (limits.max_connections).",
@@ -35,12 +36,12 @@ final class TrafficMetrics {
         out.counter(
                 "connections_accepted",
                 "Number of incoming client connections, including rejected connections.",
-                metrics.accepted());
+                metrics.totalConnectionCount());
         out.counter(
                 "connections_refused",
                 "Number of connections that were rejected because the connection limit was"
                         + " reached.",
-                metrics.refused());
+                metrics.rejectedConnectionCount());
         out.counter("received_bytes", "Bytes received from clients.", metrics.inputBytes());
         out.counter("sent_bytes", "Bytes sent to clients.", metrics.outputBytes());
         out.gauge(
@@ -68,12 +69,12 @@ final class TrafficMetrics {
                     "tls_certificate_end_timestamp_seconds",
                     "Unix time at which the TLS certificate in use expires. Present only if TLS is"
                             + " enabled.",
-                    tls.end().getEpochSecond());
+                    tls.certificateExpiry().getEpochSecond());
             out.gauge(
                     "tls_certificate_current",
                     "1 if the server uses the certificate that is on disk, 0 if the files on disk"
                             + " are invalid.",
-                    tls.isCurrent() ? 1 : 0);
+                    tls.isUpToDate() ? 1 : 0);
         }
         out.gauge(
                 "reads_queued",
@@ -86,7 +87,7 @@ final class TrafficMetrics {
         out.counter(
                 "commands",
                 "Number of commands received, including unknown commands.",
-                metrics.commands());
+                metrics.totalCommandCount());
         out.durations(
                 "command_duration_seconds",
                 "Command latency from reading the command until its reply is ready, including disk"
@@ -121,12 +122,12 @@ final class TrafficMetrics {
     }
 
     private static void subscriptions(MetricFamilyBuilder out, ServerMetrics metrics) {
-        out.gauge("subscriptions", "Number of active subscriptions.", metrics.subscriptions());
+        out.gauge("subscriptions", "Number of active subscriptions.", metrics.subscriptionCount());
         out.gauge(
                 "polls_waiting",
                 "Number of connections that are blocked in EREAD, EPREAD, EFEED, XREAD or"
                         + " XREADGROUP.",
-                metrics.blocked());
+                metrics.blockedClientCount());
         out.counter(
                 "pushed_events",
                 "Number of events pushed to subscriptions.",

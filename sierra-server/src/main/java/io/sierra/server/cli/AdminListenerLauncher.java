@@ -33,8 +33,8 @@ final class AdminListenerLauncher {
                             settings.names(),
                             node,
                             server::status,
-                            new StreamGroupLister(node, server.streamGroups())::nearby,
-                            server::takeOver);
+                            new StreamGroupLister(node, server.streamGroups())::listLocal,
+                            server::adoptConnection);
             int port = admin.localAddress().getPort();
             LOG.info(
                     "the console, /metrics, /health/live and /health/ready are at http://{}",

@@ -36,7 +36,7 @@ record HeapSettingsLimiter(HeapBudgetPlan plan) {
     }
 
     long indexBytes() {
-        return plan.bytes(Share.INDEXES);
+        return plan.limitBytes(Share.INDEXES);
     }
 
     /** Returns the configured cache size, reduced to fit the heap. */
@@ -46,10 +46,10 @@ record HeapSettingsLimiter(HeapBudgetPlan plan) {
 
     /** Enters the settings into the plan, and returns the resulting size of the read cache. */
     long configure(long readCacheBytes, long clientBytes, long cacheBytes) {
-        plan.configure(Share.READ_CACHE, readCacheBytes);
-        plan.configure(Share.CLIENTS, clientBytes);
-        plan.configure(Share.STREAM_VERSIONS, cacheBytes);
-        return plan.bytes(Share.READ_CACHE);
+        plan.setLimit(Share.READ_CACHE, readCacheBytes);
+        plan.setLimit(Share.CLIENTS, clientBytes);
+        plan.setLimit(Share.STREAM_VERSIONS, cacheBytes);
+        return plan.limitBytes(Share.READ_CACHE);
     }
 
     /** Returns the configured memory limit for all connections, reduced to fit the heap. */

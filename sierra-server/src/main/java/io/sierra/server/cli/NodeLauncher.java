@@ -73,7 +73,7 @@ final class NodeLauncher implements ServerLauncher {
     @Override
     public void prepare() {
         HeapSettingsLimiter.ofThisProcess().limitNettyDirectMemory();
-        Thread.ofPlatform().daemon().name("sierra-prepare").start(SierraServer::prepare);
+        Thread.ofPlatform().daemon().name("sierra-prepare").start(SierraServer::preloadClasses);
     }
 
     @Override
@@ -248,7 +248,7 @@ final class NodeLauncher implements ServerLauncher {
                 requireClusterPortsFree(cluster);
                 if (cluster.nodeIndex() != 0) {
                     try (Device directory = DataDirectory.open(options.directory())) {
-                        new Seed(directory).adoptStandby();
+                        new Seed(directory).createFromStandby();
                     }
                 }
             }

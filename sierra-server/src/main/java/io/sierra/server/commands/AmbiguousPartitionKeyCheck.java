@@ -7,8 +7,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.text.UuidParser;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.io.IOException;
@@ -29,14 +29,14 @@ final class AmbiguousPartitionKeyCheck implements AsyncRequestPrecheck {
     private boolean isRunning = true;
 
     /** Reaches the event loop through the completion queue. */
-    private @Nullable String refusal;
+    private @Nullable String rejection;
 
     private AmbiguousPartitionKeyCheck() {}
 
     /** Returns the stream that needs the check, or null. */
     static @Nullable StreamId ambiguousStream(Command.Write write, Arguments words) {
         for (int i = 1; i < words.count(); i++) {
-            byte[] word = words.kind(i).canBeName() ? words.bytes(i) : null;
+            byte[] word = words.kind(i).canBeCommandName() ? words.bytes(i) : null;
             UUID uuid =
                     word != null && word.length == UUID_LENGTH + 2 && word[0] == '{'
                             ? UuidParser.parse(word)
@@ -66,16 +66,19 @@ final class AmbiguousPartitionKeyCheck implements AsyncRequestPrecheck {
     private void run(StreamId stream, PartitionKey key, Node node, ClientConnection connection) {
         PartitionKey usual = stream.defaultPartitionKey();
         try {
-            if (node.reader().streamVersion(stream, key, LatestEnd.of(node, key)) < 0
-                    && node.reader().firstVersion(stream, usual, LatestEnd.of(node, usual)) >= 0) {
-                refusal =
+            if (node.reader().streamVersion(stream, key, LatestEnd.awaitWatermark(node, key)) < 0
+                    && node.reader()
+                                    .firstVersion(
+                                            stream, usual, LatestEnd.awaitWatermark(node, usual))
+                            >= 0) {
+                rejection =
                         "INVALIDARG partition key {%s} is a UUID, not a tag, and would start a second stream with this id: pass %s, the key of the existing stream"
                                 .formatted(stream, usual);
             }
-        } catch (RefusedException e) {
-            refusal = e.text();
+        } catch (CommandRejectedException e) {
+            rejection = e.errorReply();
         } catch (IOException e) {
-            refusal = new RefusedException(ReadExceptionMapper.of(e)).text();
+            rejection = new CommandRejectedException(ReadExceptionMapper.toFailure(e)).errorReply();
         } finally {
             connection.resumeAfter(() -> isRunning = false);
         }
@@ -88,9 +91,9 @@ final class AmbiguousPartitionKeyCheck implements AsyncRequestPrecheck {
 
     @Override
     public void requirePassed() {
-        String error = refusal;
+        String error = rejection;
         if (error != null) {
-            throw new RefusedException(error);
+            throw new CommandRejectedException(error);
         }
     }
 }

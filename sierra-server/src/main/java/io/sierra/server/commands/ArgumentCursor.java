@@ -9,7 +9,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.spec.ArgumentSpec;
 import io.sierra.server.spec.CommandHelp;
 import io.sierra.server.spec.CommandSpec;
@@ -88,27 +88,30 @@ public final class ArgumentCursor {
     }
 
     /** Rejects a request with the wrong arity for its command or subcommand, as Redis does. */
-    public void requireCount() {
-        if (!command.acceptsCount(request.count())) {
-            throw wrongCount(command.name());
+    public void requireArity() {
+        if (!command.hasValidArity(request.count())) {
+            throw wrongArityError(command.name());
         }
         CommandSpec subcommand = command.subcommandOf(request);
-        if (subcommand != null && !subcommand.acceptsCount(request.count())) {
-            throw wrongCount(command.name() + "|" + subcommand.name());
+        if (subcommand != null && !subcommand.hasValidArity(request.count())) {
+            throw wrongArityError(command.name() + "|" + subcommand.name());
         }
     }
 
     /** Returns true if the request is the HELP subcommand of a command with subcommands. */
     public boolean isHelp() {
-        return request.count() == 2 && request.is(1, "HELP") && !command.subcommands().isEmpty();
+        return request.count() == 2
+                && request.isKeyword(1, "HELP")
+                && !command.subcommands().isEmpty();
     }
 
-    public List<String> help() {
+    public List<String> helpLines() {
         return CommandHelp.of(command);
     }
 
-    public static RefusedException wrongCount(String command) {
-        return new RefusedException("ERR wrong number of arguments for '" + command + "' command");
+    public static CommandRejectedException wrongArityError(String command) {
+        return new CommandRejectedException(
+                "ERR wrong number of arguments for '" + command + "' command");
     }
 
     public boolean atEnd() {
@@ -116,7 +119,7 @@ public final class ArgumentCursor {
     }
 
     /** Rewinds to a position that {@link #position} returned. */
-    public void backTo(int earlierPosition) {
+    public void rewindTo(int earlierPosition) {
         position = earlierPosition;
     }
 
@@ -126,7 +129,7 @@ public final class ArgumentCursor {
     }
 
     /** Returns the error for an unexpected or missing next argument. */
-    public RefusedException unexpected(String expected) {
+    public CommandRejectedException unexpectedArgumentError(String expected) {
         String found = atEnd() ? "end of input" : request.kind(position).label();
         String option = intendedOption();
         return invalidArgument(
@@ -139,7 +142,7 @@ public final class ArgumentCursor {
     }
 
     /** Throws an error that names the next argument if it is a misspelled option of the command. */
-    public void refuseMisspelledOption() {
+    public void rejectMisspelledOption() {
         String option = intendedOption();
         if (option != null) {
             throw invalidArgument(
@@ -157,14 +160,14 @@ public final class ArgumentCursor {
         }
         String capitals = word.toUpperCase(Locale.ROOT);
         List<String> known =
-                command.withSubcommands().stream()
+                command.selfAndSubcommands().stream()
                         .flatMap(each -> tokensOf(each.arguments()))
                         .toList();
-        return SpellingSuggester.nearest(capitals, known)
+        return SpellingSuggester.closestMatch(capitals, known)
                 .filter(option -> !option.equals(capitals))
                 .filter(option ->
                         word.length() >= LONG_OPTION_LENGTH
-                                || SpellingSuggester.isOneSlip(capitals, option))
+                                || SpellingSuggester.isOneEditApart(capitals, option))
                 .orElse(null);
     }
 
@@ -188,18 +191,18 @@ public final class ArgumentCursor {
     }
 
     /** Returns an {@code INVALIDARG} error. {@code problem} should name the argument. */
-    public static RefusedException invalidArgument(String problem) {
-        return new RefusedException(new Failure.InvalidArgument(problem));
+    public static CommandRejectedException invalidArgument(String problem) {
+        return new CommandRejectedException(new Failure.InvalidArgument(problem));
     }
 
     public void requireEnd() {
         if (!atEnd()) {
-            throw unexpected("end of input");
+            throw unexpectedArgumentError("end of input");
         }
     }
 
     /** Rejects a duplicate option. */
-    public static void requireFirst(boolean isFirst, String option) {
+    public static void requireNotDuplicate(boolean isFirst, String option) {
         if (!isFirst) {
             throw invalidArgument(option + " already specified");
         }
@@ -232,7 +235,7 @@ public final class ArgumentCursor {
 
     /** Returns true if the next argument is this keyword, ignoring case. */
     public boolean isKeyword(String keyword) {
-        return !atEnd() && request.is(position, keyword);
+        return !atEnd() && request.isKeyword(position, keyword);
     }
 
     /** Consumes the next argument and returns true if it is this keyword, ignoring case. */
@@ -245,14 +248,14 @@ public final class ArgumentCursor {
     }
 
     /** Consumes an optional string, which may be binary. */
-    public byte @Nullable [] takeData() {
+    public byte @Nullable [] takeBytes() {
         return isText() ? request.bytes(position++) : null;
     }
 
     /** Consumes a required UTF-8 string, which errors describe as {@code expected}. */
     public String takeText(String expected) {
         if (!isUtf8()) {
-            throw unexpected(expected);
+            throw unexpectedArgumentError(expected);
         }
         return request.text(position++);
     }
@@ -266,7 +269,7 @@ public final class ArgumentCursor {
             return lastStreamId;
         }
         if (!isUtf8()) {
-            throw unexpected(expected);
+            throw unexpectedArgumentError(expected);
         }
         byte[] utf8 = request.bytes(position);
         String problem = StreamId.problemWith(utf8);
@@ -280,7 +283,7 @@ public final class ArgumentCursor {
 
     public byte[] takeEventName() {
         if (!isUtf8()) {
-            throw unexpected("event name");
+            throw unexpectedArgumentError("event name");
         }
         byte[] utf8 = request.bytes(position);
         if (utf8.length > NewEvent.MAX_NAME_LENGTH_BYTES) {
@@ -334,7 +337,7 @@ public final class ArgumentCursor {
             throw isUtf8()
                     ? invalidArgument(
                             "invalid " + name + ": expected a UUID" + UUID_EXAMPLE + butGot())
-                    : unexpected(name);
+                    : unexpectedArgumentError(name);
         }
         return uuid;
     }
@@ -342,7 +345,7 @@ public final class ArgumentCursor {
     public UUID takeUuidAfter(String option) {
         UUID uuid = takeUuid();
         if (uuid == null) {
-            throw unexpected("UUID after " + option + UUID_EXAMPLE);
+            throw unexpectedArgumentError("UUID after " + option + UUID_EXAMPLE);
         }
         return uuid;
     }
@@ -353,16 +356,16 @@ public final class ArgumentCursor {
             throw isUtf8()
                     ? invalidArgument(
                             "invalid partition key: expected a UUID" + keyExamples() + butGot())
-                    : unexpected("partition key");
+                    : unexpectedArgumentError("partition key");
         }
         return key;
     }
 
     /** Consumes the required key after the option {@code PARTITION_KEY}. */
-    public PartitionKey takeOptionalKey() {
+    public PartitionKey takePartitionKeyOptionValue() {
         PartitionKey key = takeKey();
         if (key == null) {
-            throw unexpected("UUID after PARTITION_KEY" + keyExamples());
+            throw unexpectedArgumentError("UUID after PARTITION_KEY" + keyExamples());
         }
         return key;
     }
@@ -375,9 +378,9 @@ public final class ArgumentCursor {
         }
         PartitionKey ofTag = isText() ? HashTagParser.parse(request.bytes(position)) : null;
         if (ofTag != null) {
-            Failure problem = HashTagParser.problemWith(keyRule);
+            Failure problem = HashTagParser.checkTagsSupported(keyRule);
             if (problem != null) {
-                throw new RefusedException(problem);
+                throw new CommandRejectedException(problem);
             }
             position++;
         }
@@ -391,17 +394,18 @@ public final class ArgumentCursor {
     }
 
     /** Consumes an optional {@code PARTITION_KEY <key>}, and returns the key of the stream. */
-    public PartitionKey takeKeyOf(StreamId streamId) {
-        return keyOf(streamId, takeKeyword("PARTITION_KEY") ? takePartitionKey() : null);
+    public PartitionKey takePartitionKeyOrDefault(StreamId streamId) {
+        return resolvePartitionKey(
+                streamId, takeKeyword("PARTITION_KEY") ? takePartitionKey() : null);
     }
 
     /** Returns the client's validated partition key or, if that is null, the stream's default. */
-    public PartitionKey keyOf(StreamId streamId, @Nullable PartitionKey explicitKey) {
-        Failure problem = PartitionKeyResolver.problemWith(keyRule, streamId, explicitKey);
+    public PartitionKey resolvePartitionKey(StreamId streamId, @Nullable PartitionKey explicitKey) {
+        Failure problem = PartitionKeyResolver.validate(keyRule, streamId, explicitKey);
         if (problem != null) {
-            throw new RefusedException(problem);
+            throw new CommandRejectedException(problem);
         }
-        return PartitionKeyResolver.keyOf(keyRule, streamId, explicitKey);
+        return PartitionKeyResolver.resolve(keyRule, streamId, explicitKey);
     }
 
     /** Consumes an optional unsigned 64-bit number, which {@link #number} then returns. */
@@ -418,9 +422,9 @@ public final class ArgumentCursor {
     /** Consumes a required number, capped at 2^63 - 1. Errors describe it as {@code expected}. */
     public long takeNumber(String expected) {
         if (!takeNumber()) {
-            throw unexpected(expected);
+            throw unexpectedArgumentError(expected);
         }
-        return cutNumber();
+        return lastNumberClamped();
     }
 
     /** Consumes a required number of at least 1, capped at 2^63 - 1. */
@@ -439,15 +443,15 @@ public final class ArgumentCursor {
     }
 
     /** Rejects the next argument, the time after an option, if it is a number of seconds. */
-    public void refuseSeconds(String option) {
+    public void rejectSeconds(String option) {
         checkNumber(option, TimeArgument::problemWithTimestamp);
     }
 
     /** Rejects the next argument if it is a number that has a problem. */
     private void checkNumber(String option, LongFunction<@Nullable String> problemWith) {
         int before = position;
-        String problem = takeNumber() ? problemWith.apply(cutNumber()) : null;
-        backTo(before);
+        String problem = takeNumber() ? problemWith.apply(lastNumberClamped()) : null;
+        rewindTo(before);
         if (problem != null) {
             throw invalidArgument(option + " " + problem);
         }
@@ -456,11 +460,11 @@ public final class ArgumentCursor {
     /** Consumes a required event timestamp in epoch milliseconds, and validates its range. */
     public long takeEventTime(String option) {
         long millis = takeMillis(option);
-        if (!TimeParser.isOfEvents(millis)) {
+        if (!TimeParser.isValidEventTime(millis)) {
             byte[] given = request.bytes(position - 1);
             String text = TextExcerpt.of(given);
             String unit = UnsignedLongParser.isValid(given) ? " ms" : "";
-            throw invalidArgument(option + " " + TimeParser.outOfRange(text + unit));
+            throw invalidArgument(option + " " + TimeParser.outOfRangeError(text + unit));
         }
         return millis;
     }
@@ -468,13 +472,13 @@ public final class ArgumentCursor {
     /** Consumes a time. Allocates no string for a number, because every append may have one. */
     private long takeMillis(String option) {
         if (takeNumber()) {
-            return cutNumber();
+            return lastNumberClamped();
         }
         if (!isUtf8() || request.bytes(position).length > MAX_TIME_LENGTH_BYTES) {
-            throw unexpected("time after " + option);
+            throw unexpectedArgumentError("time after " + option);
         }
         try {
-            long millis = TimeParser.millisOf(request.text(position));
+            long millis = TimeParser.parseMillis(request.text(position));
             position++;
             return millis;
         } catch (IllegalArgumentException e) {
@@ -483,12 +487,12 @@ public final class ArgumentCursor {
     }
 
     /** Returns the unsigned 64-bit number that {@link #takeNumber()} consumed. */
-    public long number() {
+    public long lastNumber() {
         return number;
     }
 
     /** Returns {@link #number} capped at 2^63 - 1, which no version or count exceeds. */
-    public long cutNumber() {
+    public long lastNumberClamped() {
         return number < 0 ? Long.MAX_VALUE : number;
     }
 
@@ -502,8 +506,8 @@ public final class ArgumentCursor {
         if (takeNumber() && Long.compareUnsigned(number, MAX_PARTITION_ID) <= 0) {
             return new PartitionSelector.ById((int) number);
         }
-        backTo(before);
-        throw unexpected("partition id or key");
+        rewindTo(before);
+        throw unexpectedArgumentError("partition id or key");
     }
 
     public boolean isUtf8() {

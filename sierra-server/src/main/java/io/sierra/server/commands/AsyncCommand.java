@@ -3,7 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.EventLoopCompletion;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -35,10 +35,10 @@ public final class AsyncCommand {
      * Starts asynchronous work and defers the reply to the current command until the work is done.
      * If no command is executing, the continuation is expected to execute one.
      *
-     * @param work calls {@link Run#goOn} with the continuation, on any thread and at any time
+     * @param work calls {@link Run#complete} with the continuation, on any thread and at any time
      */
     public void begin(Consumer<Run> work) {
-        Run started = new Run(client.current());
+        Run started = new Run(client.currentCommand());
         run = started;
         work.accept(started);
         Runnable next = started.next;
@@ -47,18 +47,18 @@ public final class AsyncCommand {
             next.run();
         } else if (inTransaction) {
             drop();
-            throw new RefusedException(IN_TRANSACTION);
+            throw new CommandRejectedException(IN_TRANSACTION);
         } else {
-            client.answerLater();
+            client.deferReply();
         }
     }
 
     /** Runs blocking work on a virtual thread, then its continuation. Fails in a transaction. */
     public void beginBlocking(Supplier<Runnable> work) {
         if (inTransaction) {
-            throw new RefusedException(IN_TRANSACTION); // before the work has any effect
+            throw new CommandRejectedException(IN_TRANSACTION); // before the work has any effect
         }
-        begin(started -> Thread.startVirtualThread(() -> started.goOn(work.get())));
+        begin(started -> Thread.startVirtualThread(() -> started.complete(work.get())));
     }
 
     void inTransaction(Runnable command) {
@@ -94,7 +94,7 @@ public final class AsyncCommand {
         run = null;
         client.answer(next);
         if (done.command != null) {
-            client.connection().onAnswered(done.command);
+            client.connection().onCommandCompleted(done.command);
         }
         if (closeAfterReply) {
             client.connection().closeAfterReplies();
@@ -120,18 +120,18 @@ public final class AsyncCommand {
         }
 
         /** Completes the work and passes the continuation to the event loop. */
-        public void goOn(Runnable continuation) {
+        public void complete(Runnable continuation) {
             if (connection().eventLoop().inEventLoop()) {
                 next = continuation;
             } else {
                 publishedContinuation = continuation;
-                connection().completions().completed(this);
+                connection().completions().enqueue(this);
                 connection().completions().flush();
             }
         }
 
         @Override
-        public void onEventLoop() {
+        public void runOnEventLoop() {
             next = publishedContinuation; // the connection then calls finish()
         }
 

@@ -8,6 +8,8 @@ package io.sierra.server.commands;
 interface AsyncRequestPrecheck {
     boolean isRunning();
 
-    /** Throws a {@code RefusedException} if the result of the lookup rejects the request. */
+    /**
+     * Throws a {@code CommandRejectedException} if the result of the lookup rejects the request.
+     */
     default void requirePassed() {}
 }

@@ -22,12 +22,12 @@ public interface ClientCommandState {
     boolean isBusy();
 
     /** Returns true if the client's next request must wait. */
-    default boolean isWaiting() {
+    default boolean blocksNextRequest() {
         return false;
     }
 
     /** Returns true if the client is limited to the commands of RESP2's subscriber mode. */
-    default boolean isRestricted() {
+    default boolean isInSubscriberMode() {
         return false;
     }
 
@@ -35,8 +35,8 @@ public interface ClientCommandState {
     long heldBytes();
 
     /** Makes a blocked read reply now with what it has. */
-    default void endWait() {}
+    default void stopWaiting() {}
 
     /** Ends all subscriptions and requests, sending {@code reason} unless it is null. */
-    void end(@Nullable Failure reason);
+    void cancelAll(@Nullable Failure reason);
 }

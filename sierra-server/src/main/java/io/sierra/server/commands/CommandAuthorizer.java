@@ -5,7 +5,7 @@ import io.sierra.server.access.Account;
 import io.sierra.server.access.User;
 import io.sierra.server.connection.ClientPermissions;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,7 @@ final class CommandAuthorizer {
     /** Notes the current version of the user. Call before each request is authorized. */
     @SuppressWarnings("ReferenceEquality") // each change creates a new user
     void trackUser() {
-        Account account = client.access().account();
+        Account account = client.permissions().account();
         User user = account == null ? null : account.user();
         if (user != userOfWork) {
             userOfWork = client.isBusy() ? null : user;
@@ -41,29 +41,29 @@ final class CommandAuthorizer {
 
     /** Returns true if the request may run, or false if it must wait for the users. */
     boolean authorizes(CommandEntry command, Arguments request) {
-        if (client.access().mustWait(command.spec(), request)) {
+        if (client.permissions().mustWaitForUsers(command.spec(), request)) {
             awaitUsers(command, request);
             return false;
         }
-        String refusal = client.access().refusal(command.spec(), request);
-        if (refusal == null) {
+        String rejection = client.permissions().authorizationError(command.spec(), request);
+        if (rejection == null) {
             return true;
         }
-        if (refusal.equals(ClientPermissions.UNCONFIRMED_USERS)
+        if (rejection.equals(ClientPermissions.UNCONFIRMED_USERS)
                 && command.name().equals("exec")
                 && client.transaction().isOpen()) {
-            client.transaction().drop(); // clients take any reply to EXEC for the end
-            throw new RefusedException("EXECABORT " + refusal);
+            client.transaction().discard(); // clients take any reply to EXEC for the end
+            throw new CommandRejectedException("EXECABORT " + rejection);
         }
-        throw new RefusedException(refusal);
+        throw new CommandRejectedException(rejection);
     }
 
     private void awaitUsers(CommandEntry command, Arguments request) {
-        AccessControl access = client.frontEnd().access();
-        client.async()
+        AccessControl access = client.connectionServices().access();
+        client.asyncCommand()
                 .beginBlocking(() -> {
-                    if (access.areUsersKnown()) {
-                        access.awaitConfirmation();
+                    if (access.areUsersLoaded()) {
+                        access.awaitUserConfirmation();
                     }
                     boolean usersLoaded = access.awaitUsers(AccessControl.PATIENCE_MILLIS);
                     return () -> {

@@ -19,8 +19,8 @@ import io.sierra.server.connection.PendingAppend;
 import io.sierra.server.connection.Request;
 import io.sierra.server.connection.RequestHandler;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.List;
@@ -85,7 +85,7 @@ public final class CommandDispatcher implements RequestHandler {
         return commands;
     }
 
-    public ConnectionServices frontEnd() {
+    public ConnectionServices connectionServices() {
         return frontEnd;
     }
 
@@ -109,24 +109,24 @@ public final class CommandDispatcher implements RequestHandler {
     public StalenessGuard stalenessGuard() {
         return node().cluster() == null || session().readsLocally()
                 ? StalenessGuard.NONE
-                : subscriptions().clusterGuard();
+                : subscriptions().stalenessGuard();
     }
 
     /** Returns the client's user and permissions. */
-    public ClientPermissions access() {
-        return connection.access();
+    public ClientPermissions permissions() {
+        return connection.permissions();
     }
 
-    public RespWriter reply() {
-        return connection.reply();
+    public RespWriter replyWriter() {
+        return connection.replyWriter();
     }
 
     public void replyOk() {
-        connection.reply().simple("OK");
+        connection.replyWriter().writeSimpleString("OK");
     }
 
     /** Returns the runner for work that must not block the event loop. */
-    public AsyncCommand async() {
+    public AsyncCommand asyncCommand() {
         return async;
     }
 
@@ -136,7 +136,7 @@ public final class CommandDispatcher implements RequestHandler {
 
     /** Returns the client's state of one kind, creating it on first use. */
     @SuppressWarnings("EnumOrdinal") // unlike an EnumMap, an array is iterated without allocation
-    public <T extends ClientCommandState> T state(
+    public <T extends ClientCommandState> T getOrCreateState(
             Kind kind, Class<T> type, Function<CommandDispatcher, T> factory) {
         ClientCommandState state = states[kind.ordinal()];
         if (state == null) {
@@ -170,63 +170,67 @@ public final class CommandDispatcher implements RequestHandler {
             detectInteractiveShell(request);
             rejectedTransaction.requireOutside(command, connection.hasPendingInput());
             authorizer.trackUser();
-            if (access().needsChecks() && !authorizer.authorizes(command, request)) {
+            if (permissions().needsAuthorization() && !authorizer.authorizes(command, request)) {
                 return;
             }
             reserveMemory(command);
             requireAllowedInCurrentMode(command, request);
             session().onCommand(command);
             dispatch(command, request, commands.parse(command, request, this), finished);
-        } catch (RefusedException e) {
-            reject(command, e.text());
+        } catch (CommandRejectedException e) {
+            reject(command, e.errorReply());
         }
     }
 
     /** Precedes authorization, because redis-cli asks only once, even if the user logs in later. */
     private void detectInteractiveShell(Arguments request) {
-        if (request.count() == 2 && request.is(0, "COMMAND") && request.is(1, "DOCS")) {
+        if (request.count() == 2
+                && request.isKeyword(0, "COMMAND")
+                && request.isKeyword(1, "DOCS")) {
             session().onDocsRequested();
         }
     }
 
     private CommandEntry commandOf(Arguments request) {
-        String refusal = request.refusal();
-        if (refusal != null) {
-            throw new RefusedException(refusal);
+        String rejection = request.rejection();
+        if (rejection != null) {
+            throw new CommandRejectedException(rejection);
         }
-        if (!request.kind(0).canBeName()) {
-            throw new RefusedException("INVALIDARG invalid type for command name");
+        if (!request.kind(0).canBeCommandName()) {
+            throw new CommandRejectedException("INVALIDARG invalid type for command name");
         }
         CommandEntry command = commands.find(request.bytes(0));
         if (command == null) {
-            throw new RefusedException(UnknownCommandError.text(request, commands.table().names()));
+            throw new CommandRejectedException(
+                    UnknownCommandError.text(request, commands.table().names()));
         }
         return command;
     }
 
     private void reserveMemory(CommandEntry command) {
         if (!command.isWrite()) {
-            long bytes = connection.requestBytes();
+            long bytes = connection.lastRequestBytes();
             Failure noMemory =
-                    connection.takeMemory((MEMORY_FACTOR - 1) * bytes, MEMORY_FACTOR * bytes);
+                    connection.reserveMemory((MEMORY_FACTOR - 1) * bytes, MEMORY_FACTOR * bytes);
             if (noMemory != null) {
-                throw new RefusedException(noMemory);
+                throw new CommandRejectedException(noMemory);
             }
         }
     }
 
     /** Rejects a command that is not allowed in subscriber mode or in a transaction. */
     private void requireAllowedInCurrentMode(CommandEntry command, Arguments request) {
-        if (anyState(ClientCommandState::isRestricted) && !command.command().goesWithMessages()) {
-            throw new RefusedException(
+        if (anyState(ClientCommandState::isInSubscriberMode)
+                && !command.command().isAllowedInSubscriberMode()) {
+            throw new CommandRejectedException(
                     "ERR Can't execute '"
                             + command.fullName(request)
                             + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are"
                             + " allowed in this context");
         }
-        String instead = transaction.isOpen() ? command.command().insteadInTransaction() : null;
+        String instead = transaction.isOpen() ? command.command().transactionRejectionHint() : null;
         if (instead != null) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR Command not allowed inside a transaction: send '"
                             + (command.name() + "' before MULTI or after EXEC" + instead));
         }
@@ -239,12 +243,12 @@ public final class CommandDispatcher implements RequestHandler {
             @Nullable AsyncRequestPrecheck finished) {
         if (request instanceof ClientReadRequest
                 || (request instanceof Request.Follow follow && follow.isConsumer())) {
-            access().requireReadable(request);
+            permissions().requireReadable(request);
         }
         if (request instanceof Request.Append(var write, _)) {
-            String refusal = access().refusal(write);
-            if (refusal != null) {
-                throw new RefusedException(refusal);
+            String rejection = permissions().authorizationError(write);
+            if (rejection != null) {
+                throw new CommandRejectedException(rejection);
             }
             if (finished != null) {
                 finished.requirePassed();
@@ -254,7 +258,7 @@ public final class CommandDispatcher implements RequestHandler {
         } else if (command.command().readsUsers(words)) {
             if (finished != null) {
                 finished.requirePassed();
-            } else if (!frontEnd.access().isAlwaysCurrent() && !session().readsLocally()) {
+            } else if (!frontEnd.access().areUsersAlwaysCurrent() && !session().readsLocally()) {
                 defer(
                         words,
                         ReadBarrierPrecheck.await(
@@ -264,9 +268,9 @@ public final class CommandDispatcher implements RequestHandler {
                 return;
             }
         }
-        if (transaction.isOpen() && !command.command().isNeverQueued()) {
+        if (transaction.isOpen() && !command.command().runsImmediatelyInTransaction()) {
             transaction.add(new QueuedCommand(command, words, request));
-            reply().simple("QUEUED");
+            replyWriter().writeSimpleString("QUEUED");
             return;
         }
         BooleanSupplier mustWait = waitConditionOf(request);
@@ -295,8 +299,10 @@ public final class CommandDispatcher implements RequestHandler {
         if (stream == null) {
             return false;
         }
-        if (connection.hasAppends()) { // an earlier append may create the stream
-            deferred = new DeferredRequest(words, connection::hasAppends, /* precheck= */ null);
+        if (connection.hasAppendsInFlight()) { // an earlier append may create the stream
+            deferred =
+                    new DeferredRequest(
+                            words, connection::hasAppendsInFlight, /* precheck= */ null);
         } else {
             defer(
                     words,
@@ -308,7 +314,7 @@ public final class CommandDispatcher implements RequestHandler {
 
     /** Defers a consumer on a node that has just started, and returns true if so. */
     private boolean defersForFirstContact(Request.Follow follow, Arguments words) {
-        CompletableFuture<Void> contact = stalenessGuard().firstContact();
+        CompletableFuture<Void> contact = stalenessGuard().initialConnectivity();
         if (!follow.isConsumer() || contact.isDone()) {
             return false;
         }
@@ -332,7 +338,7 @@ public final class CommandDispatcher implements RequestHandler {
         if (partitionIds.length == 0) {
             return false;
         }
-        boolean isPubSub = command.command().goesWithMessages();
+        boolean isPubSub = command.command().isAllowedInSubscriberMode();
         defer(
                 words,
                 ReadBarrierPrecheck.await(guard.readBarrier(partitionIds), connection, isPubSub));
@@ -357,7 +363,7 @@ public final class CommandDispatcher implements RequestHandler {
 
     private void requireMemory() {
         if (frontEnd.memory().isNearlyFull()) {
-            throw new RefusedException(frontEnd.memory().full());
+            throw new CommandRejectedException(frontEnd.memory().memoryFullFailure());
         }
     }
 
@@ -370,8 +376,10 @@ public final class CommandDispatcher implements RequestHandler {
                             ? waitConditionOfAppend(hasClientEventIds(write))
                             : CommandDispatcher::never;
             case ClientReadRequest read ->
-                    read.isOfOneInstant() ? connection::hasAppends : CommandDispatcher::never;
-            case Request.Follow _ -> this::hasRequestsUnderWay;
+                    read.needsConsistentCut()
+                            ? connection::hasAppendsInFlight
+                            : CommandDispatcher::never;
+            case Request.Follow _ -> this::hasRequestsInFlight;
         };
     }
 
@@ -379,7 +387,9 @@ public final class CommandDispatcher implements RequestHandler {
      * Like {@link #mustWait}, but retains no events, whose memory is not counted while they wait.
      */
     private BooleanSupplier waitConditionOfAppend(boolean hasEventIds) {
-        return () -> connection.hasUnboundedReads() || (hasEventIds && connection.hasEventReads());
+        return () ->
+                connection.hasReadsWithoutWatermark()
+                        || (hasEventIds && connection.hasEventLookupsInFlight());
     }
 
     private static boolean never() {
@@ -388,16 +398,16 @@ public final class CommandDispatcher implements RequestHandler {
 
     /** Returns true if an append must wait because an earlier read would see its events. */
     boolean mustWait(Command.Write write) {
-        return connection.hasUnboundedReads()
-                || (connection.hasEventReads() && hasClientEventIds(write));
+        return connection.hasReadsWithoutWatermark()
+                || (connection.hasEventLookupsInFlight() && hasClientEventIds(write));
     }
 
     /**
      * Returns true if appends or reads are in flight. A command that makes the server append or
      * erase must wait for them, because a read sees an erasure regardless of its watermark.
      */
-    public boolean hasRequestsUnderWay() {
-        return connection.hasAppends() || connection.hasReads();
+    public boolean hasRequestsInFlight() {
+        return connection.hasAppendsInFlight() || connection.hasReadsInFlight();
     }
 
     /** Returns true if the append has a client-chosen event id, which an earlier EGET may read. */
@@ -424,17 +434,17 @@ public final class CommandDispatcher implements RequestHandler {
                 case ClientReadRequest read -> read(command, read, stored);
                 case Request.Follow follow -> follow.begin().run();
             }
-        } catch (RefusedException e) {
-            connection.replyError(e.text());
+        } catch (CommandRejectedException e) {
+            connection.replyError(e.errorReply());
         }
         if (!answersLater) {
-            connection.onAnswered(command);
+            connection.onCommandCompleted(command);
         }
         current = outer;
         answersLater = outerAnswersLater;
     }
 
-    public @Nullable CommandDescriptor current() {
+    public @Nullable CommandDescriptor currentCommand() {
         return current;
     }
 
@@ -442,35 +452,36 @@ public final class CommandDispatcher implements RequestHandler {
     void answer(Runnable part) {
         try {
             part.run();
-        } catch (RefusedException e) {
-            connection.replyError(e.text());
+        } catch (CommandRejectedException e) {
+            connection.replyError(e.errorReply());
         }
     }
 
-    public void answerLater() {
+    public void deferReply() {
         answersLater = true;
     }
 
     void append(PendingAppend append) {
-        Failure refusal = connection.append(append);
-        if (refusal != null) {
+        Failure rejection = connection.submitAppend(append);
+        if (rejection != null) {
             append.discard();
-            throw new RefusedException(append.errorText(refusal));
+            throw new CommandRejectedException(append.errorText(rejection));
         }
-        answerLater();
+        deferReply();
     }
 
     private void read(
             CommandEntry command, ClientReadRequest read, @Nullable TransactionEvents stored) {
         if (stored != null && stored.has(read.eventId())) {
-            reply().nullValue();
+            replyWriter().writeNull();
             return;
         }
-        Failure refusal = connection.read(command, read, stored == null ? null : stored.all());
-        if (refusal != null) {
-            throw new RefusedException(refusal);
+        Failure rejection =
+                connection.submitRead(command, read, stored == null ? null : stored.all());
+        if (rejection != null) {
+            throw new CommandRejectedException(rejection);
         }
-        answerLater();
+        deferReply();
     }
 
     /** Sends an error for a command that was not executed, and aborts any open transaction. */
@@ -478,23 +489,25 @@ public final class CommandDispatcher implements RequestHandler {
         if (command != null
                 && command.name().equals("multi")
                 && !transaction.isOpen()
-                && !access().needsLogin()) {
+                && !permissions().needsLogin()) {
             rejectedTransaction.begin(text, connection.hasPendingInput());
         }
         transaction.onRejected(text);
         connection.replyError(text);
-        connection.onRejected(command);
+        connection.onCommandRejected(command);
     }
 
     // ---- Waiting requests
 
     @Override
-    public boolean isWaiting() {
-        return keepsRequest() || anyState(ClientCommandState::isWaiting) || transaction.isRunning();
+    public boolean blocksNextRequest() {
+        return hasDeferredRequest()
+                || anyState(ClientCommandState::blocksNextRequest)
+                || transaction.isRunning();
     }
 
     @Override
-    public boolean retry() {
+    public boolean retryDeferredRequest() {
         if (async.isPending()) {
             return async.finish();
         }
@@ -508,27 +521,27 @@ public final class CommandDispatcher implements RequestHandler {
     }
 
     @Override
-    public boolean keepsRequest() {
+    public boolean hasDeferredRequest() {
         return deferred != null || async.isPending();
     }
 
     @Override
-    public boolean isWorking() {
+    public boolean isDeferredRequestRunning() {
         return async.isPending();
     }
 
     @Override
-    public void endWait() {
+    public void stopWaiting() {
         for (ClientCommandState state : states) {
             if (state != null) {
-                state.endWait();
+                state.stopWaiting();
             }
         }
     }
 
     @Override
-    public boolean answersPings() {
-        return !anyState(ClientCommandState::isRestricted) && !transaction.isOpen();
+    public boolean allowsPingFastPath() {
+        return !anyState(ClientCommandState::isInSubscriberMode) && !transaction.isOpen();
     }
 
     // ---- State that outlives a request
@@ -560,13 +573,13 @@ public final class CommandDispatcher implements RequestHandler {
     }
 
     @Override
-    public void end(@Nullable Failure reason) {
+    public void cancelAll(@Nullable Failure reason) {
         for (ClientCommandState state : states) {
             if (state != null) {
-                state.end(reason);
+                state.cancelAll(reason);
             }
         }
-        boolean hadRequest = keepsRequest();
+        boolean hadRequest = hasDeferredRequest();
         deferred = null;
         async.drop();
         if (reason != null && hadRequest) {
@@ -576,28 +589,28 @@ public final class CommandDispatcher implements RequestHandler {
 
     @Override
     @SuppressWarnings("EnumOrdinal") // see state()
-    public void onUnconfirmedUsers() {
+    public void onUserListUnconfirmed() {
         ClientCommandState channels = states[Kind.CHANNELS.ordinal()];
         if (channels != null && channels.isBusy()) {
             connection.kill(); // pub/sub has no error message that client libraries report
         }
         for (ClientCommandState state : states) {
             if (state != null) {
-                state.end(new Failure.UnconfirmedUsers());
+                state.cancelAll(new Failure.UnconfirmedUsers());
             }
         }
     }
 
     @Override
     @SuppressWarnings("EnumOrdinal") // see state()
-    public void onChangedRights(boolean isUserDeleted) {
+    public void onPermissionsChanged(boolean isUserDeleted) {
         if (!isUserDeleted && !authorizer.hasOutdatedWork()) {
             return;
         }
         if (async.isPending()) { // still reply to a user who changed their own permissions
             ClientCommandState subscriptions = states[Kind.SUBSCRIPTIONS.ordinal()];
             if (subscriptions != null) {
-                subscriptions.end(/* reason= */ null);
+                subscriptions.cancelAll(/* reason= */ null);
             }
             async.closeAfterwards();
         } else {

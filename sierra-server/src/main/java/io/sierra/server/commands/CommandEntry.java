@@ -34,15 +34,15 @@ public record CommandEntry(int index, CommandSpec spec, ServerCommand command, b
     }
 
     @Override
-    public @Nullable Arguments forSlowLog(Arguments request, boolean hasFailed) {
+    public @Nullable Arguments redactForSlowLog(Arguments request, boolean hasFailed) {
         return command.isLoggedIfSlow() ? SlowLogRedactor.redact(spec, request, hasFailed) : null;
     }
 
     /** Returns true if the request has a valid arity for the command and its subcommand. */
-    public boolean acceptsCount(Arguments request) {
+    public boolean hasValidArity(Arguments request) {
         CommandSpec subcommand = spec.subcommandOf(request);
-        return spec.acceptsCount(request.count())
-                && (subcommand == null || subcommand.acceptsCount(request.count()));
+        return spec.hasValidArity(request.count())
+                && (subcommand == null || subcommand.hasValidArity(request.count()));
     }
 
     /** Returns the name including any subcommand, such as {@code get} or {@code client|id}. */

@@ -20,94 +20,94 @@ public final class CommandMetadataReplies {
     }
 
     /** {@code COMMAND}: an array with all commands. */
-    public void commands(RespWriter writer) {
+    public void writeAllCommands(RespWriter writer) {
         infos(table.all(), writer);
     }
 
     /** {@code COMMAND COUNT}. */
-    public void count(RespWriter writer) {
-        writer.integer(table.all().size());
+    public void writeCount(RespWriter writer) {
+        writer.writeInteger(table.all().size());
     }
 
     /** {@code COMMAND LIST}: an array of names. */
-    public void list(RespWriter writer) {
-        writer.arrayHeader(table.all().size());
-        table.all().forEach(command -> writer.bulk(command.name()));
+    public void writeList(RespWriter writer) {
+        writer.writeArrayHeader(table.all().size());
+        table.all().forEach(command -> writer.writeBulkString(command.name()));
     }
 
     /** {@code COMMAND INFO [name …]}: null for each unknown name; all commands if no names. */
-    public void info(List<String> names, RespWriter writer) {
+    public void writeInfo(List<String> names, RespWriter writer) {
         if (names.isEmpty()) {
-            commands(writer);
+            writeAllCommands(writer);
             return;
         }
-        writer.arrayHeader(names.size());
+        writer.writeArrayHeader(names.size());
         for (String name : names) {
             CommandSpec command = table.find(name);
             if (command == null) {
-                writer.nullValue();
+                writer.writeNull();
             } else {
-                info(command, writer);
+                writeInfo(command, writer);
             }
         }
     }
 
     /** {@code COMMAND DOCS [name …]}: omits unknown names; lists all commands if no names. */
-    public void docs(List<String> names, RespWriter writer) {
+    public void writeDocs(List<String> names, RespWriter writer) {
         Collection<CommandSpec> commands =
                 names.isEmpty()
                         ? table.all()
                         : names.stream().map(table::find).filter(Objects::nonNull).toList();
-        docs(commands, writer);
+        writeDocs(commands, writer);
     }
 
     private static void infos(Collection<CommandSpec> commands, RespWriter writer) {
-        writer.arrayHeader(commands.size());
-        commands.forEach(command -> info(command, writer));
+        writer.writeArrayHeader(commands.size());
+        commands.forEach(command -> writeInfo(command, writer));
     }
 
-    private static void info(CommandSpec command, RespWriter writer) {
-        writer.arrayHeader(10);
-        writer.bulk(command.name());
-        writer.integer(command.arity());
+    private static void writeInfo(CommandSpec command, RespWriter writer) {
+        writer.writeArrayHeader(10);
+        writer.writeBulkString(command.name());
+        writer.writeInteger(command.arity());
         simpleSet(command.flags(), writer);
-        writer.integer(command.firstKey());
-        writer.integer(command.lastKey());
-        writer.integer(command.keyStep());
+        writer.writeInteger(command.firstKey());
+        writer.writeInteger(command.lastKey());
+        writer.writeInteger(command.keyStep());
         simpleSet(command.aclCategories(), writer);
-        writer.setHeader(0); // no command tips
-        writer.setHeader(0); // no key specs: first key, last key and step suffice
+        writer.writeSetHeader(0); // no command tips
+        writer.writeSetHeader(0); // no key specs: first key, last key and step suffice
         infos(subcommandsOf(command), writer);
     }
 
-    private void docs(Collection<CommandSpec> commands, RespWriter writer) {
-        writer.mapHeader(commands.size());
+    private void writeDocs(Collection<CommandSpec> commands, RespWriter writer) {
+        writer.writeMapHeader(commands.size());
         for (CommandSpec command : commands) {
-            writer.bulk(command.name());
-            docs(command, writer);
+            writer.writeBulkString(command.name());
+            writeDocs(command, writer);
         }
     }
 
-    private void docs(CommandSpec command, RespWriter writer) {
+    private void writeDocs(CommandSpec command, RespWriter writer) {
         boolean hasArguments = !command.arguments().isEmpty();
         boolean hasSubcommands = !command.subcommands().isEmpty();
-        writer.mapHeader(4 + (hasArguments ? 1 : 0) + (hasSubcommands ? 1 : 0));
+        writer.writeMapHeader(4 + (hasArguments ? 1 : 0) + (hasSubcommands ? 1 : 0));
         text("summary", command.summary(), writer);
-        text("since", table.since(command), writer);
+        text("since", table.sinceVersion(command), writer);
         text("group", command.group(), writer);
         text("complexity", command.complexity(), writer);
         if (hasArguments) {
-            writer.bulk("arguments");
+            writer.writeBulkString("arguments");
             arguments(command.arguments(), writer);
         }
         if (hasSubcommands) {
-            writer.bulk("subcommands");
-            docs(subcommandsOf(command), writer);
+            writer.writeBulkString("subcommands");
+            writeDocs(subcommandsOf(command), writer);
         }
     }
 
     private static void arguments(List<ArgumentSpec> arguments, RespWriter writer) {
-        writer.arrayHeader(arguments.size());
+        writer.writeArrayHeader(arguments.size());
         arguments.forEach(argument -> argument(argument, writer));
     }
 
@@ -115,33 +115,33 @@ public final class CommandMetadataReplies {
         String token = argument.token();
         boolean hasFlags = !argument.flags().isEmpty();
         boolean isGroup = !argument.arguments().isEmpty();
-        writer.mapHeader(2 + (token == null ? 0 : 1) + (hasFlags ? 1 : 0) + (isGroup ? 1 : 0));
+        writer.writeMapHeader(2 + (token == null ? 0 : 1) + (hasFlags ? 1 : 0) + (isGroup ? 1 : 0));
         text("name", argument.name(), writer);
         text("type", argument.type(), writer);
         if (token != null) {
             text("token", token, writer);
         }
         if (hasFlags) {
-            writer.bulk("flags");
+            writer.writeBulkString("flags");
             simpleSet(argument.flags(), writer);
         }
         if (isGroup) {
-            writer.bulk("arguments");
+            writer.writeBulkString("arguments");
             arguments(argument.arguments(), writer);
         }
     }
 
     private static List<CommandSpec> subcommandsOf(CommandSpec command) {
-        return command.subcommands().stream().map(sub -> sub.below(command)).toList();
+        return command.subcommands().stream().map(sub -> sub.asSubcommandOf(command)).toList();
     }
 
     private static void text(String key, String value, RespWriter writer) {
-        writer.bulk(key);
-        writer.bulk(value);
+        writer.writeBulkString(key);
+        writer.writeBulkString(value);
     }
 
     private static void simpleSet(List<String> words, RespWriter writer) {
-        writer.setHeader(words.size());
-        words.forEach(writer::simple);
+        writer.writeSetHeader(words.size());
+        words.forEach(writer::writeSimpleString);
     }
 }

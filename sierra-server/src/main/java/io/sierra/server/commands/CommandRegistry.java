@@ -16,7 +16,7 @@ import io.sierra.server.info.InfoReplyBuilder;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.TrafficHistory;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.retention.RetentionManager;
 import io.sierra.server.retention.RetentionOptions;
 import io.sierra.server.spec.CommandSpec;
@@ -131,7 +131,7 @@ public final class CommandRegistry implements RequestHandler.Factory {
         return facts;
     }
 
-    public InfoReplyBuilder info() {
+    public InfoReplyBuilder infoReplyBuilder() {
         return info;
     }
 
@@ -164,13 +164,13 @@ public final class CommandRegistry implements RequestHandler.Factory {
     }
 
     /** Returns a request's keys (stream ids) in order, or empty if the request is malformed. */
-    public Optional<List<byte[]>> keysIn(
+    public Optional<List<byte[]>> extractKeys(
             CommandEntry command, Arguments request, CommandDispatcher client) {
         CommandSpec subcommand = command.spec().subcommandOf(request);
         boolean hasOwnKeys =
                 subcommand != null
                         && subcommand.firstKey() > 0
-                        && subcommand.acceptsCount(request.count());
+                        && subcommand.hasValidArity(request.count());
         CommandSpec spec = hasOwnKeys ? Objects.requireNonNull(subcommand) : command.spec();
         if (!spec.flags().contains("movablekeys")) {
             int last = spec.lastKey() < 0 ? request.count() + spec.lastKey() : spec.lastKey();
@@ -187,23 +187,23 @@ public final class CommandRegistry implements RequestHandler.Factory {
         try {
             List<StreamId> streams = parse(command, request, client).streams();
             return Optional.of(streams.stream().map(StreamId::utf8).toList());
-        } catch (RefusedException _) {
+        } catch (CommandRejectedException _) {
             return Optional.empty();
         }
     }
 
     @Override
-    public RequestHandler handlerOf(ClientConnection connection, ConnectionServices frontEnd) {
+    public RequestHandler create(ClientConnection connection, ConnectionServices frontEnd) {
         return new CommandDispatcher(this, connection, frontEnd);
     }
 
     @Override
-    public CommandDescriptor ping() {
+    public CommandDescriptor pingCommand() {
         return ping;
     }
 
     @Override
-    public void onSecond() {
+    public void onTick() {
         seconds++;
         if (seconds % TrafficHistory.SECONDS == 0) {
             info.onTick();

@@ -43,7 +43,7 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
             return !StalenessGuard.NONE.equals(guard) && mayPrecedeJump(position, watermark);
         }
         return stream == null
-                ? jumps.divergenceAt(position.next(), watermark) != null
+                ? jumps.findDivergingJump(position.next(), watermark) != null
                 : position.next() > cachedEndOf(stream, watermark);
     }
 
@@ -58,7 +58,7 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
     /** Returns 0 if the stream is not cached. */
     private long cachedEndOf(StreamStart stream, long watermark) {
         EventReader cached =
-                node.reader().cached(stream.streamId(), stream.partitionKey(), watermark);
+                node.reader().cachedReader(stream.streamId(), stream.partitionKey(), watermark);
         try {
             return cached == null ? 0 : endOf(stream, cached, watermark);
         } catch (IOException _) {
@@ -103,7 +103,7 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
     }
 
     private @Nullable Failure confirmEnds(int[] partitionIds) {
-        Failure cutOff = guard.cutOffFailure();
+        Failure cutOff = guard.isolationFailure();
         return cutOff != null ? cutOff : node.readBarrier(partitionIds).join();
     }
 
@@ -121,14 +121,14 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
     private @Nullable String divergenceOf(ConsumerPosition position) throws IOException {
         int id = position.partitionId();
         long end = endOf(position);
-        SequenceJumps jumps = node.reader().jumps(id);
+        SequenceJumps jumps = node.reader().sequenceJumps(id);
         StreamStart stream = position.stream();
         if (stream != null) {
             return jumps.isEmpty() || position.next() <= end
                     ? null
                     : DivergenceErrors.ofStream(id, stream.streamId(), end, position.next());
         }
-        SequenceJump jump = jumps.divergenceAt(position.next(), end);
+        SequenceJump jump = jumps.findDivergingJump(position.next(), end);
         return jump == null ? null : DivergenceErrors.ofPartition(id, jump, position.next());
     }
 }

@@ -2,9 +2,9 @@ package io.sierra.server.commands;
 
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.ConsumerPosition;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.io.IOException;
 import java.util.List;
@@ -34,7 +34,7 @@ final class DivergencePrecheck implements AsyncRequestPrecheck {
         try {
             return check.errorOf(positions);
         } catch (IOException | RuntimeException | Error e) { // the client must get a reply
-            return ErrorReplies.of(ReadExceptionMapper.of(e));
+            return ErrorReplies.of(ReadExceptionMapper.toFailure(e));
         }
     }
 
@@ -51,7 +51,7 @@ final class DivergencePrecheck implements AsyncRequestPrecheck {
     @Override
     public void requirePassed() {
         if (error != null) {
-            throw new RefusedException(error);
+            throw new CommandRejectedException(error);
         }
     }
 }

@@ -32,7 +32,7 @@ public final class EventFilterOptionParser {
         if (!words.takeKeyword(NAMES)) {
             return false;
         }
-        ArgumentCursor.requireFirst(names.isEmpty(), "names");
+        ArgumentCursor.requireNotDuplicate(names.isEmpty(), "names");
         names = words.takeEventNames(NAMES);
         return true;
     }
@@ -42,14 +42,14 @@ public final class EventFilterOptionParser {
         if (!words.takeKeyword(STREAMPREFIX)) {
             return false;
         }
-        ArgumentCursor.requireFirst(maxPrefixes > 1 || prefixes.isEmpty(), "stream prefix");
+        ArgumentCursor.requireNotDuplicate(maxPrefixes > 1 || prefixes.isEmpty(), "stream prefix");
         if (prefixes.size() == maxPrefixes) {
             throw ArgumentCursor.invalidArgument(
                     "STREAMPREFIX may be given at most " + maxPrefixes + " times");
         }
-        byte[] prefix = words.isUtf8() ? words.takeData() : null;
+        byte[] prefix = words.isUtf8() ? words.takeBytes() : null;
         if (prefix == null) {
-            throw words.unexpected("prefix after STREAMPREFIX");
+            throw words.unexpectedArgumentError("prefix after STREAMPREFIX");
         }
         if (prefix.length < 1 || prefix.length > MAX_PREFIX_LENGTH_BYTES) {
             throw ArgumentCursor.invalidArgument(

@@ -20,14 +20,14 @@ public final class EventFormatOptionParser {
      *
      * @param earlier the selection so far, to detect a repeated option
      */
-    public static EventReplyFormat take(ArgumentCursor words, EventReplyFormat earlier) {
-        ArgumentCursor.requireFirst(earlier.isMap(), "FIELDS");
+    public static EventReplyFormat takeFields(ArgumentCursor words, EventReplyFormat earlier) {
+        ArgumentCursor.requireNotDuplicate(earlier.isMap(), "FIELDS");
         requireOneForm(!earlier.isJson());
         long count = words.takeNumber("number of fields after FIELDS");
         if (count < 1 || count > ALL.size()) {
             throw ArgumentCursor.invalidArgument(
                     "number of fields must be 1 to %d, but got %s"
-                            .formatted(ALL.size(), Long.toUnsignedString(words.number())));
+                            .formatted(ALL.size(), Long.toUnsignedString(words.lastNumber())));
         }
         List<Field> selected = new ArrayList<>((int) count);
         while (selected.size() < count) {
@@ -40,11 +40,11 @@ public final class EventFormatOptionParser {
         return new EventReplyFormat(selected, /* isJson= */ false);
     }
 
-    /** Like {@link #take}, for the keyword {@code FORMAT}. */
+    /** Like {@link #takeFields}, for the keyword {@code FORMAT}. */
     public static EventReplyFormat takeFormat(ArgumentCursor words, EventReplyFormat earlier) {
-        ArgumentCursor.requireFirst(!earlier.isJson(), "FORMAT");
+        ArgumentCursor.requireNotDuplicate(!earlier.isJson(), "FORMAT");
         if (!words.takeKeyword("JSON")) {
-            throw words.unexpected("JSON after FORMAT");
+            throw words.unexpectedArgumentError("JSON after FORMAT");
         }
         requireOneForm(earlier.isMap());
         return EventReplyFormat.JSON;
@@ -63,7 +63,7 @@ public final class EventFormatOptionParser {
             }
         }
         String keys = ALL.stream().map(Field::key).collect(Collectors.joining(", "));
-        throw words.unexpected(
+        throw words.unexpectedArgumentError(
                 "field %d of %d after FIELDS (one of %s)".formatted(number, count, keys));
     }
 }

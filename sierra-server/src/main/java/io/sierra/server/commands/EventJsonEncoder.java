@@ -80,7 +80,7 @@ public final class EventJsonEncoder {
     private static final int LONG_BYTES = 64 * 1024;
 
     private final JsonValidator anyDocument = new JsonValidator();
-    private final JsonValidator portableDocument = JsonValidator.portable();
+    private final JsonValidator portableDocument = JsonValidator.strict();
 
     private byte[] data = new byte[INITIAL_CAPACITY];
     private ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);
@@ -104,33 +104,34 @@ public final class EventJsonEncoder {
 
     EventJsonEncoder() {}
 
-    public static EventJsonEncoder ofThread() {
+    public static EventJsonEncoder forCurrentThread() {
         return OF_THREAD.get();
     }
 
     /** Encodes a subscription's event for {@code out}. The result is valid until the next call. */
-    public RespBuffer event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
+    public RespBuffer encodeEvent(
+            UUID subscriptionId, long cursor, EventView event, RespWriter out) {
         document = anyDocument;
-        begin(event, out.longFromBytes());
+        begin(event, out.streamingThresholdBytes());
         return endWith(event, number(CURSOR, cursor, subscriptionId(subscriptionId)));
     }
 
     /**
      * Encodes an event of a page, without {@code subscription_id} and {@code cursor}. Only
-     * {@linkplain JsonValidator#portable portable} JSON is embedded, because one value that a
-     * parser rejects would make the whole page unreadable.
+     * {@linkplain JsonValidator#strict portable} JSON is embedded, because one value that a parser
+     * rejects would make the whole page unreadable.
      */
-    public RespBuffer event(EventView event, RespWriter out) {
+    public RespBuffer encodeEvent(EventView event, RespWriter out) {
         document = portableDocument;
-        begin(event, out.longFromBytes());
+        begin(event, out.streamingThresholdBytes());
         return endWith(event, 0);
     }
 
     /**
-     * Returns the {@link #escapeBytes(EventView)} of the event that was encoded last, if no value
-     * was streamed.
+     * Returns the {@link #escapeOverheadBytes(EventView)} of the event that was encoded last, if no
+     * value was streamed.
      */
-    public long lastEscapeBytes() {
+    public long lastEscapeOverheadBytes() {
         return escapeBytes;
     }
 
@@ -138,14 +139,18 @@ public final class EventJsonEncoder {
      * Returns how many bytes the six-byte escapes of control characters may add to the memory of an
      * encoded event. No other encoding more than doubles a value.
      */
-    public long escapeBytes(EventView event) {
-        return escapeBytes(event.metadataLengthBytes() < LONG_BYTES ? copyMetadata(event) : 0)
-                + escapeBytes(event.payloadLengthBytes() < LONG_BYTES ? copyPayload(event) : 0);
+    public long escapeOverheadBytes(EventView event) {
+        return escapeOverheadBytes(
+                        event.metadataLengthBytes() < LONG_BYTES ? copyMetadata(event) : 0)
+                + escapeOverheadBytes(
+                        event.payloadLengthBytes() < LONG_BYTES ? copyPayload(event) : 0);
     }
 
-    private long escapeBytes(int lengthBytes) {
+    private long escapeOverheadBytes(int lengthBytes) {
         int controls = 0;
-        for (int i = ByteSearch.control(data, 0, lengthBytes); i < lengthBytes; i++) {
+        for (int i = ByteSearch.indexOfControlCharacter(data, 0, lengthBytes);
+                i < lengthBytes;
+                i++) {
             byte b = data[i];
             if ((b & 0xE0) == 0 && b != '\n' && b != '\r' && b != '\t') {
                 controls++;
@@ -155,7 +160,7 @@ public final class EventJsonEncoder {
     }
 
     /** Encodes {@code {"subscription_id":…,"error":problem}}. Valid until the next call. */
-    public RespBuffer error(UUID subscriptionId, String problem) {
+    public RespBuffer encodeError(UUID subscriptionId, String problem) {
         begin(FIXED_BYTES);
         out.writerIndex(put(ERROR, subscriptionId(subscriptionId)));
         string(problem);
@@ -175,7 +180,7 @@ public final class EventJsonEncoder {
     }
 
     private void begin(int lengthBytes) {
-        text.cut(0); // release any large values left by an event that failed
+        text.truncate(0); // release any large values left by an event that failed
         if (array.length > MAX_KEPT_CAPACITY) {
             out = Unpooled.buffer(INITIAL_CAPACITY);
             text = new RespBuffer(out);
@@ -326,12 +331,12 @@ public final class EventJsonEncoder {
             encoding = TEXT;
             return quote(at, 0);
         }
-        if (SimpleJsonRecognizer.is(array, at, at + lengthBytes)) {
+        if (SimpleJsonRecognizer.isSimpleJson(array, at, at + lengthBytes)) {
             encoding = JSON;
             return at + lengthBytes;
         }
         System.arraycopy(array, at, scratch(lengthBytes), 0, lengthBytes);
-        escapeBytes += escapeBytes(lengthBytes);
+        escapeBytes += escapeOverheadBytes(lengthBytes);
         out.writerIndex(at);
         encoding = shortData(lengthBytes);
         return resume();
@@ -349,7 +354,7 @@ public final class EventJsonEncoder {
     }
 
     private void string(byte[] utf8, int lengthBytes) {
-        int plain = ByteSearch.jsonSpecial(utf8, 0, lengthBytes);
+        int plain = ByteSearch.indexOfJsonSpecial(utf8, 0, lengthBytes);
         out.writeByte('"').writeBytes(utf8, 0, plain);
         if (plain < lengthBytes) {
             StreamedJsonString.writeEscaped(Arrays.copyOfRange(utf8, plain, lengthBytes), out);
@@ -365,7 +370,7 @@ public final class EventJsonEncoder {
                     .writeByte('"');
             return BASE64;
         }
-        if (document.is(data, lengthBytes)) {
+        if (document.isValid(data, lengthBytes)) {
             out.writeBytes(data, 0, lengthBytes);
             return JSON;
         }
@@ -381,7 +386,7 @@ public final class EventJsonEncoder {
                 text.add(StreamedJsonString.ofBytes(bytes));
                 return BASE64;
             }
-            if (document.is(bytes)) {
+            if (document.isValid(bytes)) {
                 text.add(new RawStreamedValue(bytes));
                 return JSON;
             }

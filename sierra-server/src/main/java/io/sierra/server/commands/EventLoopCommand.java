@@ -3,7 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.List;
 
 /**
@@ -13,15 +13,15 @@ import java.util.List;
 public abstract class EventLoopCommand implements ServerCommand {
     @Override
     public final Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         if (words.isHelp()) {
-            List<String> lines = words.help();
-            return new Request.Now(() -> client.reply().bulkArray(lines));
+            List<String> lines = words.helpLines();
+            return new Request.Now(() -> client.replyWriter().writeBulkStringArray(lines));
         }
         Arguments request = words.request();
         Runnable answer = () -> answer(words, client);
         return appends(request)
-                ? new Request.Now(answer, client::hasRequestsUnderWay)
+                ? new Request.Now(answer, client::hasRequestsInFlight)
                 : new Request.Now(answer);
     }
 
@@ -38,12 +38,13 @@ public abstract class EventLoopCommand implements ServerCommand {
     /**
      * Executes a request whose arity has been validated.
      *
-     * @throws RefusedException to send an error; only allowed before any reply bytes are written
+     * @throws CommandRejectedException to send an error; only allowed before any reply bytes are
+     *     written
      */
     protected abstract void answer(Arguments request, CommandDispatcher client);
 
-    protected static RefusedException unknownSubcommand(Arguments request) {
-        return new RefusedException(
+    protected static CommandRejectedException unknownSubcommand(Arguments request) {
+        return new CommandRejectedException(
                 "ERR unknown subcommand '"
                         + TextExcerpt.of(request.bytes(1))
                         + "'. Try "

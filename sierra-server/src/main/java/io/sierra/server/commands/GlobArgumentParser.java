@@ -13,12 +13,12 @@ public final class GlobArgumentParser {
 
     /** Parses a pattern, or rejects the command if the pattern is too long. */
     public static GlobPattern parse(String pattern) {
-        requireLength(pattern.length());
+        checkTotalLength(pattern.length());
         return GlobPattern.of(pattern);
     }
 
     /** Rejects a command whose patterns together are too long. */
-    public static void requireLength(long length) {
+    public static void checkTotalLength(long length) {
         if (length > MAX_LENGTH) {
             throw ArgumentCursor.invalidArgument(
                     "the patterns of a command must be at most "

@@ -9,8 +9,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,7 +40,7 @@ public final class GroupCommandSupport {
     public static String takeGroup(ArgumentCursor words) {
         String name = words.takeText("group name");
         try {
-            var _ = GroupManager.streamOf(name);
+            var _ = GroupManager.stateStreamOf(name);
             return name;
         } catch (IllegalArgumentException e) {
             throw ArgumentCursor.invalidArgument("invalid group name: " + e.getMessage());
@@ -60,9 +60,9 @@ public final class GroupCommandSupport {
 
     /** Consumes {@code <reason> [DELAY <ms> | PARK | RELEASE]}. The result has no position yet. */
     public static Rejection takeRejection(ArgumentCursor words) {
-        byte[] bytes = words.takeData();
+        byte[] bytes = words.takeBytes();
         if (bytes == null) {
-            throw words.unexpected("reason after REJECT");
+            throw words.unexpectedArgumentError("reason after REJECT");
         }
         // An error about the length or the encoding would replace the failure that the member
         // reports.
@@ -90,10 +90,10 @@ public final class GroupCommandSupport {
     }
 
     public static void requireAppendPermission(CommandDispatcher client, String group) {
-        User limits = client.access().limits();
-        StreamId stream = GroupManager.streamOf(group);
+        User limits = client.permissions().userIfRestricted();
+        StreamId stream = GroupManager.stateStreamOf(group);
         if (limits != null && !limits.mayAppendTo(stream)) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "NOPERM this command needs permission to append to the stream " + stream);
         }
     }
@@ -101,14 +101,14 @@ public final class GroupCommandSupport {
     /** A member must be able to read all of the group's events, or the group would skip some. */
     public static void requirePermissions(
             CommandDispatcher client, String group, byte[] streamPrefix) {
-        User limits = client.access().limits();
+        User limits = client.permissions().userIfRestricted();
         if (limits != null
-                && !(limits.mayAppendTo(GroupManager.streamOf(group))
-                        && limits.seesAllWith(streamPrefix))) {
-            throw new RefusedException(
+                && !(limits.mayAppendTo(GroupManager.stateStreamOf(group))
+                        && limits.mayReadAllWithPrefix(streamPrefix))) {
+            throw new CommandRejectedException(
                     "NOPERM a member of this consumer group needs permission to append to the"
                             + " stream "
-                            + GroupManager.streamOf(group)
+                            + GroupManager.stateStreamOf(group)
                             + " and to read all streams, or all streams that match the group's"
                             + " STREAMPREFIX");
         }
@@ -116,20 +116,20 @@ public final class GroupCommandSupport {
 
     /** Starts blocking work, and replies with an error if it fails. */
     public static void beginBlocking(CommandDispatcher client, BlockingWork work) {
-        client.async()
+        client.asyncCommand()
                 .beginBlocking(() -> {
                     try {
                         return work.run();
                     } catch (GroupException | IOException | RuntimeException e) {
                         return () -> {
-                            throw refusal(e);
+                            throw toCommandError(e);
                         };
                     }
                 });
     }
 
     /** Like {@link #beginBlocking}, but passes a read barrier for all partitions first. */
-    public static void beginListing(CommandDispatcher client, BlockingWork work) {
+    public static void beginBlockingAfterReadBarrier(CommandDispatcher client, BlockingWork work) {
         int[] partitionIds =
                 IntStream.range(0, client.node().partitioning().partitionCount()).toArray();
         CompletableFuture<@Nullable Failure> barrier =
@@ -139,19 +139,19 @@ public final class GroupCommandSupport {
                 () -> {
                     Failure failure = barrier.join();
                     if (failure != null) {
-                        throw new RefusedException(failure);
+                        throw new CommandRejectedException(failure);
                     }
                     return work.run();
                 });
     }
 
     /** Converts the exception of a group operation into an error reply. */
-    public static RefusedException refusal(Exception e) {
-        if (e instanceof RefusedException refused) {
-            return refused;
+    public static CommandRejectedException toCommandError(Exception e) {
+        if (e instanceof CommandRejectedException rejected) {
+            return rejected;
         }
         return e instanceof GroupException
-                ? new RefusedException(String.valueOf(e.getMessage()))
-                : new RefusedException(ReadExceptionMapper.of(e));
+                ? new CommandRejectedException(String.valueOf(e.getMessage()))
+                : new CommandRejectedException(ReadExceptionMapper.toFailure(e));
     }
 }

@@ -39,7 +39,7 @@ public final class HashTagParser {
     }
 
     /** Replaces each tag in a comma-separated list of partitions with its key. */
-    public static byte[] replaceIn(byte[] list) {
+    public static byte[] replaceTagsWithKeys(byte[] list) {
         if (!Utf8.isValid(list)) {
             return list;
         }
@@ -53,7 +53,7 @@ public final class HashTagParser {
     }
 
     /** Returns why a store with this key rule rejects tags, or null if it accepts them. */
-    public static @Nullable Failure problemWith(PartitionKeyRule rule) {
+    public static @Nullable Failure checkTagsSupported(PartitionKeyRule rule) {
         return switch (rule) {
             case TAG -> null;
             case NAME ->

@@ -3,7 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 
 /** Finds the watermark up to which a current read of one partition goes. */
 public final class LatestEnd {
@@ -12,14 +12,14 @@ public final class LatestEnd {
     /**
      * Returns a watermark above every acknowledged event of the key's partition. Blocks.
      *
-     * @throws RefusedException if the partition is offline or has no quorum
+     * @throws CommandRejectedException if the partition is offline or has no quorum
      */
-    public static long of(Node node, PartitionKey key) {
+    public static long awaitWatermark(Node node, PartitionKey key) {
         int partitionId = node.partitioning().partitionOf(key);
         Failure unknownEnd = node.awaitLatestEnd(partitionId);
         Failure failure = unknownEnd == null ? node.failureOf(partitionId) : unknownEnd;
         if (failure != null) {
-            throw new RefusedException(failure);
+            throw new CommandRejectedException(failure);
         }
         return node.reader().watermark(partitionId);
     }

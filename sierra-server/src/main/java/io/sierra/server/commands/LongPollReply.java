@@ -34,12 +34,12 @@ public abstract class LongPollReply extends AsyncEncodedReply {
     public static FeedConsumerStatus.Origin originOf(ClientConnection connection) {
         return new FeedConsumerStatus.Origin(
                 connection.session().id(),
-                ClientConnection.textOf(connection.remoteAddress()),
-                connection.access().userName());
+                ClientConnection.formatAddress(connection.remoteAddress()),
+                connection.permissions().userName());
     }
 
     /** Sets the action that the event loop runs when the result has arrived. */
-    public final void whenAnswered(Runnable action) {
+    public final void setCompletionAction(Runnable action) {
         onAnswered = action;
     }
 
@@ -57,18 +57,18 @@ public abstract class LongPollReply extends AsyncEncodedReply {
     protected final void report() {
         setBlocked(false);
         CompletionQueue completions = connection().completions();
-        completions.completed(this);
+        completions.enqueue(this);
         completions.flush();
     }
 
     @Override
     protected void onDone() {
         onAnswered.run();
-        connection().onEncoded(this);
+        connection().onReplyEncoded(this);
     }
 
     @Override
     protected final void writeNothing(RespWriter out) {
-        out.nullArray();
+        out.writeNullArray();
     }
 }

@@ -1,6 +1,6 @@
 package io.sierra.server.commands;
 
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.text.SpellingSuggester;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class MisspelledOptionDetector {
      *
      * @param takeValue consumes a value of the given option, or throws if the value is invalid
      */
-    public void refuseMisspelt(ArgumentCursor words, Consumer<String> takeValue) {
+    public void rejectIfMisspelled(ArgumentCursor words, Consumer<String> takeValue) {
         byte[] word = words.peekWord();
         String intended =
                 word == null || !isInCapitals(word)
@@ -50,10 +50,10 @@ public final class MisspelledOptionDetector {
         try {
             takeValue.run();
             return true;
-        } catch (RefusedException _) {
+        } catch (CommandRejectedException _) {
             return false;
         } finally {
-            words.backTo(word);
+            words.rewindTo(word);
         }
     }
 
@@ -73,7 +73,7 @@ public final class MisspelledOptionDetector {
     private @Nullable String intendedOption(byte[] word, Set<String> streams) {
         String text = new String(word, StandardCharsets.UTF_8);
         for (String option : options) {
-            if (SpellingSuggester.isOneSlip(text, option) && !streams.contains(text)) {
+            if (SpellingSuggester.isOneEditApart(text, option) && !streams.contains(text)) {
                 return option;
             }
         }

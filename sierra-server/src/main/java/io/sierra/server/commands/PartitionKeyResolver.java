@@ -14,7 +14,7 @@ public final class PartitionKeyResolver {
     private PartitionKeyResolver() {}
 
     /** Returns why the stream cannot be accessed with the client's key (if any), or null. */
-    public static @Nullable Failure problemWith(
+    public static @Nullable Failure validate(
             PartitionKeyRule rule, StreamId streamId, @Nullable PartitionKey explicitKey) {
         if (!rule.isKnownFor(streamId)) {
             return new Failure.NoLeader(0); // the cluster has not formed yet
@@ -24,7 +24,7 @@ public final class PartitionKeyResolver {
     }
 
     /** Returns the client's key if present, or else the key derived from the stream id. */
-    public static PartitionKey keyOf(
+    public static PartitionKey resolve(
             PartitionKeyRule rule, StreamId streamId, @Nullable PartitionKey explicitKey) {
         return explicitKey == null ? rule.keyOf(streamId) : explicitKey;
     }

@@ -68,6 +68,6 @@ public final class PartitionSetParser {
     }
 
     private static int parseId(String word) {
-        return UnsignedLongParser.partitionId(word.strip().getBytes(StandardCharsets.UTF_8));
+        return UnsignedLongParser.parsePartitionId(word.strip().getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -48,7 +48,7 @@ final class PendingTransaction extends PendingAppend {
     @Override
     protected void writeAppended(Appended appended, ReplyQueue out) {
         TransactionEvents stored = new TransactionEvents(appended, startNanos());
-        out.inPlace(() -> transactions.reply().write(commands, version(), stored));
+        out.replaceCurrentReply(() -> transactions.reply().write(commands, version(), stored));
     }
 
     @Override

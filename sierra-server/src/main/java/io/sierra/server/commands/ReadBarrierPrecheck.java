@@ -2,7 +2,7 @@ package io.sierra.server.commands;
 
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.ClientConnection;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +57,6 @@ final class ReadBarrierPrecheck implements AsyncRequestPrecheck {
         if (isPubSub) {
             connection.closeAfterReplies();
         }
-        throw new RefusedException(failure);
+        throw new CommandRejectedException(failure);
     }
 }

@@ -1,6 +1,6 @@
 package io.sierra.server.commands;
 
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import org.jspecify.annotations.Nullable;
 
@@ -39,14 +39,14 @@ final class RejectedMultiGuard {
             case "multi", "exec", "discard", "reset", "quit" -> error = null;
             case "auth", "hello" -> {
                 if (isContinued && isPipelined) {
-                    throw new RefusedException(error);
+                    throw new CommandRejectedException(error);
                 }
                 error = null;
             }
             default -> {
                 isContinued |= command.name().equals("echeck");
                 if (isContinued) {
-                    throw new RefusedException(error);
+                    throw new CommandRejectedException(error);
                 }
             }
         }

@@ -12,7 +12,7 @@ public interface ServerCommand {
     /** A command that is not allowed between MULTI and EXEC. */
     interface NonTransactional extends ServerCommand {
         @Override
-        default String insteadInTransaction() {
+        default String transactionRejectionHint() {
             return "";
         }
     }
@@ -21,7 +21,7 @@ public interface ServerCommand {
      * Parses the arguments into a request. Must have no side effects, because the request may be
      * deferred, or be parsed only for its {@link Request#streams}.
      *
-     * @throws io.sierra.server.resp.RefusedException if the arguments are invalid
+     * @throws io.sierra.server.resp.CommandRejectedException if the arguments are invalid
      */
     Request parse(ArgumentCursor words, CommandDispatcher client);
 
@@ -29,22 +29,22 @@ public interface ServerCommand {
      * Returns null if the command is allowed in a transaction, or else a hint (possibly empty) to
      * add to the error. Commands that block or send several replies are not allowed.
      */
-    default @Nullable String insteadInTransaction() {
+    default @Nullable String transactionRejectionHint() {
         return null;
     }
 
     /** Returns true if the command runs immediately between MULTI and EXEC. */
-    default boolean isNeverQueued() {
+    default boolean runsImmediatelyInTransaction() {
         return false;
     }
 
     /** Returns true if requests after EXEC may run before this queued command. */
-    default boolean mayBeOvertaken() {
+    default boolean allowsLaterRequestsToRunFirst() {
         return false;
     }
 
     /** Returns true if the command is allowed in RESP2 subscriber mode. */
-    default boolean goesWithMessages() {
+    default boolean isAllowedInSubscriberMode() {
         return false;
     }
 

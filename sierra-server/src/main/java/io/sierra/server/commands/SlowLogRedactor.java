@@ -63,7 +63,7 @@ final class SlowLogRedactor {
                 showOptions(syntax, request, firstOption, shown);
             }
         }
-        if (request.isCut()) {
+        if (request.isTruncated()) {
             shown.set(request.count() - 1);
         }
         List<byte[]> words = new ArrayList<>();
@@ -110,7 +110,7 @@ final class SlowLogRedactor {
         for (ArgumentSpec argument : syntax) {
             String token = argument.token();
             ArgumentSpec option =
-                    token != null && request.is(index, token.toUpperCase(Locale.ROOT))
+                    token != null && request.isKeyword(index, token.toUpperCase(Locale.ROOT))
                             ? argument
                             : optionAt(argument.arguments(), request, index);
             if (option != null) {

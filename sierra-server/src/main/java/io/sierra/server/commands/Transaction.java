@@ -8,7 +8,7 @@ import io.sierra.server.connection.ClientSession;
 import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.List;
 import java.util.Objects;
@@ -63,15 +63,18 @@ public final class Transaction {
         return open == null ? 0 : open.heldBytes();
     }
 
-    /** Queues a command, or throws {@link RefusedException} if it cannot join the transaction. */
+    /**
+     * Queues a command, or throws {@link CommandRejectedException} if it cannot join the
+     * transaction.
+     */
     void add(QueuedCommand queued) {
         TransactionQueue open = Objects.requireNonNull(queue);
         open.add(queued);
         Failure noMemory = client.connection().checkMemory(open.heldBytes());
         if (noMemory != null) {
-            throw new RefusedException(noMemory);
+            throw new CommandRejectedException(noMemory);
         }
-        client.session().queues(open.commands().size());
+        client.session().setQueuedCommandCount(open.commands().size());
     }
 
     /**
@@ -80,17 +83,17 @@ public final class Transaction {
      *
      * @param append null if there is nothing to append; ignored if its event id is already queued
      */
-    public void addPrepared(
+    public void queuePreparedCommand(
             CommandEntry command,
             Arguments words,
             Command.@Nullable Append append,
             TransactionalCommand prepared) {
-        Request alone = new Request.Follow(List.of(), prepared::runAlone);
-        addPrepared(command, words, append, prepared::answer, alone);
+        Request alone = new Request.Follow(List.of(), prepared::runWithoutClientEvents);
+        queuePreparedCommand(command, words, append, prepared::writeReply, alone);
         Objects.requireNonNull(queue).hold(prepared.heldBytes());
     }
 
-    private void addPrepared(
+    private void queuePreparedCommand(
             CommandEntry command,
             Arguments words,
             Command.@Nullable Append append,
@@ -102,14 +105,14 @@ public final class Transaction {
                             ? new Request.Append(append)
                             : new Request.Now(() -> answer.accept(null));
             add(new QueuedCommand(command, words, request, answer, alone));
-            client.reply().simple("QUEUED");
-        } catch (RefusedException e) {
-            refuse(e.text());
+            client.replyWriter().writeSimpleString("QUEUED");
+        } catch (CommandRejectedException e) {
+            reject(e.errorReply());
         }
     }
 
     /** Sends an error for a command that could not be prepared, and makes EXEC fail. */
-    public void refuse(String error) {
+    public void reject(String error) {
         onRejected(error);
         client.connection().replyError(error);
     }
@@ -125,40 +128,40 @@ public final class Transaction {
 
     public void begin() {
         if (isOpen()) {
-            throw new RefusedException("ERR MULTI calls can not be nested");
+            throw new CommandRejectedException("ERR MULTI calls can not be nested");
         }
-        queue = new TransactionQueue(client.frontEnd().options().requests().respLimits());
-        client.session().queues(0);
+        queue = new TransactionQueue(client.connectionServices().options().requests().respLimits());
+        client.session().setQueuedCommandCount(0);
     }
 
     /** Discards the queued commands and leaves the transaction. */
-    public void drop() {
+    public void discard() {
         queue = null;
-        client.session().queues(ClientSession.NO_TRANSACTION);
+        client.session().setQueuedCommandCount(ClientSession.NO_TRANSACTION);
     }
 
     /** Returns true if a queued command, and therefore EXEC, must wait for earlier requests. */
-    public boolean mustWait() {
+    public boolean mustWaitForEarlierRequests() {
         TransactionQueue open = queue;
         if (open == null) {
             return false;
         }
         Command.Write write = open.write();
-        return (open.isOfOneInstant() && client.connection().hasAppends())
+        return (open.isOfOneInstant() && client.connection().hasAppendsInFlight())
                 || (write == null
-                        ? open.hasPrepared() && client.hasRequestsUnderWay()
+                        ? open.hasPrepared() && client.hasRequestsInFlight()
                         : client.mustWait(write));
     }
 
     public void execute() {
         TransactionQueue sent = queue;
-        drop();
+        discard();
         if (sent == null) {
-            throw new RefusedException("ERR EXEC without MULTI");
+            throw new CommandRejectedException("ERR EXEC without MULTI");
         }
         String problem = sent.problem();
         if (problem != null) {
-            throw new RefusedException(problem);
+            throw new CommandRejectedException(problem);
         }
         Command.Write write = sent.write();
         if (write == null) {
@@ -169,9 +172,9 @@ public final class Transaction {
             return;
         }
         if (write.events().isEmpty()) {
-            throw new RefusedException(ONLY_CHECKS);
+            throw new CommandRejectedException(ONLY_CHECKS);
         }
-        CommandDescriptor exec = Objects.requireNonNull(client.current());
+        CommandDescriptor exec = Objects.requireNonNull(client.currentCommand());
         PendingTransaction transaction =
                 new PendingTransaction(write, client.connection(), exec, this, sent.commands());
         if (sent.blocksLaterRequests()) {

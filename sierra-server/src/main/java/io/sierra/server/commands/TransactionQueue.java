@@ -11,9 +11,9 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.EntryFieldsCodec;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ final class TransactionQueue {
 
     private static boolean mayBeOvertaken(QueuedCommand queued) {
         return queued.request() instanceof Request.Append
-                || queued.command().command().mayBeOvertaken();
+                || queued.command().command().allowsLaterRequestsToRunFirst();
     }
 
     /** Returns true if a queued read needs a consistent snapshot of all partitions. */
@@ -78,7 +78,7 @@ final class TransactionQueue {
         return commands.stream()
                 .anyMatch(queued ->
                         queued.request() instanceof ClientReadRequest read
-                                && read.isOfOneInstant());
+                                && read.needsConsistentCut());
     }
 
     @Nullable String problem() {
@@ -117,7 +117,9 @@ final class TransactionQueue {
         return problem != null || id == null || preparedIds.add(id);
     }
 
-    /** Adds a command, or throws {@link RefusedException} if it cannot join the transaction. */
+    /**
+     * Adds a command, or throws {@link CommandRejectedException} if it cannot join the transaction.
+     */
     void add(QueuedCommand queued) {
         if (problem != null) {
             return;
@@ -161,13 +163,13 @@ final class TransactionQueue {
         lengthBytes += words.lengthBytes();
         arguments += words.count();
         if (lengthBytes > limits.maxRequestBytes()) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR transaction is larger than the limit of "
                             + limits.maxRequestBytes()
                             + " bytes");
         }
         if (arguments > limits.maxArrayLength()) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR transaction has more than the limit of "
                             + limits.maxArrayLength()
                             + " arguments");
@@ -192,7 +194,7 @@ final class TransactionQueue {
         if (failure != null && hasClientAppend) {
             // Some libraries report only the command's error, and some only EXEC's, so send both.
             abort(ErrorReplies.ofTransaction(failure));
-            throw new RefusedException(failure);
+            throw new CommandRejectedException(failure);
         }
     }
 }

@@ -27,7 +27,7 @@ final class TransactionReply {
 
     TransactionReply(CommandDispatcher client) {
         this.client = client;
-        this.maxBytes = client.frontEnd().options().buffers().outputHighBytes();
+        this.maxBytes = client.connectionServices().options().buffers().outputHighBytes();
     }
 
     /** Writes the reply. {@code stored} is null if the transaction appended no events. */
@@ -35,7 +35,7 @@ final class TransactionReply {
             List<QueuedCommand> commands, RespVersion version, @Nullable TransactionEvents stored) {
         ClientConnection connection = client.connection();
         long bytes = 0;
-        connection.reply(version).arrayHeader(commands.size());
+        connection.replyWriter(version).writeArrayHeader(commands.size());
         for (QueuedCommand queued : commands) {
             connection.onQueuedCommand(queued.words(), stored != null);
             CommandEntry command = queued.command();
@@ -47,8 +47,8 @@ final class TransactionReply {
                             command, new Request.Now(() -> customReply.accept(appended)), stored);
                 }
                 case Request.Append(var write, _) when write.events().isEmpty() -> {
-                    connection.reply(version).simple("OK");
-                    connection.onAnswered(command);
+                    connection.replyWriter(version).writeSimpleString("OK");
+                    connection.onCommandCompleted(command);
                 }
                 case Request.Append(var write, var reply) -> {
                     TransactionEvents events = Objects.requireNonNull(stored);
@@ -56,15 +56,15 @@ final class TransactionReply {
                             write,
                             events.next(write),
                             EventReplies.NO_LEADER,
-                            connection.reply(version));
+                            connection.replyWriter(version));
                     connection.onAppended(command, events.sinceNanos());
                 }
                 case Request.Now now -> {
-                    long before = connection.answeredBytes();
+                    long before = connection.totalReplyBytes();
                     Request answer =
                             bytes > maxBytes ? new Request.Now(this::rejectAsTooLarge) : now;
-                    client.async().inTransaction(() -> client.run(command, answer, stored));
-                    bytes += connection.answeredBytes() - before;
+                    client.asyncCommand().inTransaction(() -> client.run(command, answer, stored));
+                    bytes += connection.totalReplyBytes() - before;
                 }
                 case Request other -> client.run(command, other, stored);
             }

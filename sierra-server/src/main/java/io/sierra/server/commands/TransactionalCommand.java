@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 public interface TransactionalCommand {
     /** Replies within EXEC; {@code appended} is null if the command had no event of its own. */
-    void answer(@Nullable Appended appended);
+    void writeReply(@Nullable Appended appended);
 
     /** Runs the command within an EXEC that has no events or version checks of the client. */
-    void runAlone();
+    void runWithoutClientEvents();
 
     /** Returns the memory that the queued command holds, including its arguments. */
     long heldBytes();

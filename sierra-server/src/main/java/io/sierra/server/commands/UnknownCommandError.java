@@ -64,9 +64,9 @@ final class UnknownCommandError {
     /** Returns the error text. {@code known} has the lower-case names of all commands. */
     static String text(Arguments request, List<String> known) {
         String name = request.upperCaseName();
-        String refusal = UNSUPPORTED.get(name);
-        if (refusal != null) {
-            return refusal;
+        String rejection = UNSUPPORTED.get(name);
+        if (rejection != null) {
+            return rejection;
         }
         String instead = ALTERNATIVES.getOrDefault(name, suggestionFor(name, known));
         if (instead != null) {
@@ -90,7 +90,8 @@ final class UnknownCommandError {
     private static @Nullable String suggestionFor(String name, List<String> names) {
         return names.stream()
                 .map(known -> known.toUpperCase(Locale.ROOT))
-                .filter(known -> known.startsWith("E") && SpellingSuggester.isOneSlip(name, known))
+                .filter(known ->
+                        known.startsWith("E") && SpellingSuggester.isOneEditApart(name, known))
                 .findFirst()
                 .map(known -> "did you mean " + known + "?")
                 .orElse(null);

@@ -13,9 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 public interface AppendReplyFormat {
     /** The reply format of EAPPEND and EMAPPEND. */
-    AppendReplyFormat OF_EVENTS = EventReplies::answer;
+    AppendReplyFormat OF_EVENTS = EventReplies::writeAppendReply;
 
-    /** Writes the reply to a successful append. See {@link EventReplies#answer} for the leader. */
+    /**
+     * Writes the reply to a successful append. See {@link EventReplies#writeAppendReply} for the
+     * leader.
+     */
     void write(Command.Write command, Appended appended, int leader, RespWriter out);
 
     /** Returns a command-specific error text for the failure, or null to use the default. */
@@ -24,7 +27,7 @@ public interface AppendReplyFormat {
     }
 
     /** Returns true if the failure gets a nil reply instead of an error, outside transactions. */
-    default boolean isNil(Failure failure) {
+    default boolean repliesWithNil(Failure failure) {
         return false;
     }
 }

@@ -53,7 +53,7 @@ public abstract class AsyncEncodedReply implements PendingReply, EventLoopComple
     }
 
     @Override
-    public final void onEventLoop() {
+    public final void runOnEventLoop() {
         done = true;
         onDone();
     }
@@ -113,7 +113,7 @@ public abstract class AsyncEncodedReply implements PendingReply, EventLoopComple
         String text = error;
         RespBuffer encoded = reply;
         if (text != null) {
-            out.writer(version).error(connection.explained(text));
+            out.writer(version).writeError(connection.withFencingReason(text));
         } else if (encoded != null) {
             reply = null;
             out.frames(encoded);

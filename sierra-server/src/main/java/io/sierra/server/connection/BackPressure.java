@@ -95,7 +95,7 @@ final class BackPressure {
                 && inFlightRequests <= limits.maxInFlight() / 2
                 && inFlightBytes <= limits.maxInFlightBytes() / 2
                 && channel.isWritable()
-                && replies.blockedBytes() <= limits.outputLowBytes()) {
+                && replies.blockedBytes() <= limits.outputLowWatermarkBytes()) {
             isStalled = false;
         }
     }

@@ -17,11 +17,11 @@ public interface ChunkedReadRequest extends ClientReadRequest.Listing {
      * @param gap accepts at most one read, whose output belongs at the current position of {@code
      *     out}. No large value may follow that position.
      */
-    void answer(ReadContext context, RespWriter out, Consumer<ChunkedReadRequest> gap)
+    void writeReply(ReadContext context, RespWriter out, Consumer<ChunkedReadRequest> gap)
             throws IOException;
 
     @Override
-    default void answer(ReadContext context, RespWriter out) throws IOException {
+    default void writeReply(ReadContext context, RespWriter out) throws IOException {
         throw new UnsupportedOperationException("a piecewise read needs a receiver for its gap");
     }
 }

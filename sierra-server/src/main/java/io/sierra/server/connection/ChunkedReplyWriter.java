@@ -60,7 +60,7 @@ final class ChunkedReplyWriter {
     private void sendNext(RespBuffer current) {
         ByteBuf chunk = null;
         try {
-            int lengthBytes = pushFlow.pieceBytes();
+            int lengthBytes = pushFlow.chunkSizeBytes();
             chunk = channel.alloc().buffer(lengthBytes);
             current.writeNext(chunk, lengthBytes);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {

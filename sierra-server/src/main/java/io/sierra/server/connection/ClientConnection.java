@@ -141,8 +141,8 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
                         metrics,
                         frontEnd.slowLog(),
                         session,
-                        () -> textOf(channel.remoteAddress()));
-        this.handler = frontEnd.commands().handlerOf(this, frontEnd);
+                        () -> formatAddress(channel.remoteAddress()));
+        this.handler = frontEnd.commands().create(this, frontEnd);
         this.memory =
                 new ConnectionMemory(
                         channel,
@@ -158,7 +158,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return session;
     }
 
-    public ClientPermissions access() {
+    public ClientPermissions permissions() {
         return access;
     }
 
@@ -185,7 +185,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Like {@link #resumeAfter(Runnable)}, for a step that holds memory until it has run. */
     public void resumeAfter(int heldBytes, Runnable step) {
-        completions.completed(new Step(this, heldBytes, step));
+        completions.enqueue(new Step(this, heldBytes, step));
         completions.flush();
     }
 
@@ -197,15 +197,15 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Ends the work of an outdated provisional login, before it delivers another result. */
     void beforeCompletion() {
         if (access.isProvisional()) {
-            if (frontEnd.access().distrustsProvisionalLogins()) {
-                handler.onUnconfirmedUsers();
+            if (frontEnd.access().areProvisionalLoginsStale()) {
+                handler.onUserListUnconfirmed();
             } else {
                 access.reviewProvisionalLogin();
             }
         }
         if (isLoginRevoked) {
             isLoginRevoked = false;
-            handler.onChangedRights(/* isUserDeleted= */ false);
+            handler.onPermissionsChanged(/* isUserDeleted= */ false);
         }
     }
 
@@ -217,7 +217,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private record Step(ClientConnection connection, int heldBytes, Runnable action)
             implements EventLoopCompletion {
         @Override
-        public void onEventLoop() {
+        public void runOnEventLoop() {
             action.run();
         }
     }
@@ -240,13 +240,13 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Returns the memory used by the most recently decoded request. */
-    public long requestBytes() {
+    public long lastRequestBytes() {
         return input.takenBytes();
     }
 
-    /** Like {@link #requestBytes}, but during EXEC for the queued command that is running. */
+    /** Like {@link #lastRequestBytes}, but during EXEC for the queued command that is running. */
     long commandBytes() {
-        return queuedCommandBytes > 0 ? queuedCommandBytes : requestBytes();
+        return queuedCommandBytes > 0 ? queuedCommandBytes : lastRequestBytes();
     }
 
     /**
@@ -256,7 +256,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      * @param neededBytes the total memory needed, for the error message
      * @return a failure if the memory budget is exhausted, or else null
      */
-    public @Nullable Failure takeMemory(long moreBytes, long neededBytes) {
+    public @Nullable Failure reserveMemory(long moreBytes, long neededBytes) {
         return moreBytes <= MemoryBudget.ALWAYS_ALLOWED_BYTES ? null : take(moreBytes, neededBytes);
     }
 
@@ -268,7 +268,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private @Nullable Failure take(long moreBytes, long neededBytes) {
-        return usage.tryTake(moreBytes, neededBytes)
+        return usage.tryReserve(moreBytes, neededBytes)
                 ? null
                 : new Failure.MemoryFull(neededBytes, usage.limitBytes());
     }
@@ -284,7 +284,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Formats an address as {@code host:port}, or as an empty string if it is null. */
-    public static String textOf(@Nullable SocketAddress address) {
+    public static String formatAddress(@Nullable SocketAddress address) {
         return address instanceof InetSocketAddress inet
                 ? inet.getAddress().getHostAddress() + ":" + inet.getPort()
                 : "";
@@ -300,33 +300,34 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Returns the writer for a synchronous reply to the current command. */
-    public RespWriter reply() {
-        return reply(session.version());
+    public RespWriter replyWriter() {
+        return replyWriter(session.version());
     }
 
     /** Returns the reply writer for the protocol version in effect when the command arrived. */
-    public RespWriter reply(RespVersion version) {
+    public RespWriter replyWriter(RespVersion version) {
         return replies.immediate(version);
     }
 
     /** Returns a running count of reply bytes; see {@link ReplyQueue#encodedBytes}. */
-    public long answeredBytes() {
+    public long totalReplyBytes() {
         return replies.encodedBytes();
     }
 
     /** Sends an error reply. {@code text} starts with the error code. */
     public void replyError(String text) {
         recorder.onErrorReply();
-        String replyText = isTransactionCommitted ? ErrorReplies.besideStored(text) : text;
+        String replyText =
+                isTransactionCommitted ? ErrorReplies.afterCommittedTransaction(text) : text;
         frontEnd.metrics().onError(replyText);
-        reply().error(explained(replyText));
+        replyWriter().writeError(withFencingReason(replyText));
     }
 
     /** Returns the text to send for an error, which names the fence if this node is fenced. */
-    public String explained(String error) {
+    public String withFencingReason(String error) {
         return frontEnd.node().availability().fencingReason() == null
                 ? error
-                : ErrorReplies.onFencedNode(error);
+                : ErrorReplies.forFencedNode(error);
     }
 
     /** Returns true if the current command is part of a transaction whose events are committed. */
@@ -340,18 +341,18 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Submits an append to its bucket. Returns a failure if it is rejected, or else null. */
-    public @Nullable Failure append(PendingAppend append) {
-        Failure refusal = takeMemory(append.moreBytes(), append.lengthBytes());
-        if (refusal == null) {
+    public @Nullable Failure submitAppend(PendingAppend append) {
+        Failure rejection = reserveMemory(append.moreBytes(), append.lengthBytes());
+        if (rejection == null) {
             sendInOneRound();
-            refusal = frontEnd.node().offer(append);
+            rejection = frontEnd.node().offer(append);
         }
-        if (refusal == null) {
+        if (rejection == null) {
             backPressure.onSubmitted(append.lengthBytes());
             sequencer.onAppend(append);
             replies.add(append);
         }
-        return refusal;
+        return rejection;
     }
 
     int leaderElsewhere(int partitionId) {
@@ -378,10 +379,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      *     null
      * @return a failure if the read is rejected, or else null
      */
-    public @Nullable Failure read(
+    public @Nullable Failure submitRead(
             CommandDescriptor command, ClientReadRequest request, @Nullable Appended hidden) {
         Node node = frontEnd.node();
-        int partitionId = request.partitionIn(node);
+        int partitionId = request.partitionId(node);
         Failure failure = ReadAdmissionCheck.failureOf(request, partitionId, node);
         if (failure != null) {
             return failure;
@@ -407,7 +408,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Reserves a position in the reply order for a reply that is not ready yet. */
-    public void add(AsyncEncodedReply reply) {
+    public void enqueueReply(AsyncEncodedReply reply) {
         if (reply.mayBeOvertaken()) {
             replies.addOvertakable(reply);
         } else {
@@ -415,30 +416,30 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    public boolean inputEnded() {
+    public boolean isInputClosed() {
         return inputEnded;
     }
 
-    public boolean hasAppends() {
+    public boolean hasAppendsInFlight() {
         return sequencer.hasAppends();
     }
 
     /** Returns true if an append is in flight, or has an unknown outcome and was not retried. */
-    public boolean hasUncertainAppends() {
+    public boolean hasUnresolvedAppends() {
         return sequencer.hasUncertainAppends();
     }
 
-    public boolean hasReads() {
+    public boolean hasReadsInFlight() {
         return reads.hasReads();
     }
 
     /** Returns true if appends must wait for an in-flight read that has no watermark. */
-    public boolean hasUnboundedReads() {
+    public boolean hasReadsWithoutWatermark() {
         return reads.hasUnboundedReads() || barriers.hasHeldReads();
     }
 
     /** Returns true if an EGET is in flight. Appends with explicit event ids must then wait. */
-    public boolean hasEventReads() {
+    public boolean hasEventLookupsInFlight() {
         return reads.hasEventReads();
     }
 
@@ -467,7 +468,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         } else if (!read.isPartlySent()) {
             backPressure.onDone(read.requestBytes());
             reads.onDone(read, read.heldBytes());
-            onEncoded(read);
+            onReplyEncoded(read);
         } else if (closed) {
             read.discard();
         } else {
@@ -479,12 +480,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (read.error() == null) {
             reads.resubmit(read);
         } else {
-            read.onEventLoop();
+            read.runOnEventLoop();
         }
     }
 
     /** Called when another thread has finished encoding a reply. */
-    public void onEncoded(AsyncEncodedReply reply) {
+    public void onReplyEncoded(AsyncEncodedReply reply) {
         RespBuffer encoded = reply.reply();
         String error = reply.error();
         if (error != null) {
@@ -499,11 +500,11 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends pushes that contain {@code events} events, and takes ownership of their buffer. */
-    public void push(PendingPushMessages pushes, int events) {
+    public void sendPushMessages(PendingPushMessages pushes, int events) {
         if (closed || closing) {
             pushes.discard();
         } else {
-            metrics.onPushed(events);
+            metrics.onEventsPushed(events);
             replies.push(pushes);
         }
     }
@@ -525,7 +526,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         try {
             releaseReplies();
         } catch (RuntimeException | OutOfMemoryError e) {
-            closeSoon(e);
+            closeOnError(e);
         }
     }
 
@@ -538,7 +539,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Closes the connection because of an error. May be called from any thread. */
-    public void closeSoon(Throwable cause) {
+    public void closeOnError(Throwable cause) {
         channel.pipeline().fireExceptionCaught(cause);
     }
 
@@ -568,9 +569,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Closes on shutdown, after running commands: the shutdown error promises no effect. */
     private void endIfShuttingDown() {
-        if (shuttingDown && !handler.isWorking()) {
+        if (shuttingDown && !handler.isDeferredRequestRunning()) {
             closing = true;
-            handler.end(new Failure.ShuttingDown());
+            handler.cancelAll(new Failure.ShuttingDown());
             replies.release();
         }
     }
@@ -584,7 +585,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf bytes = (ByteBuf) message;
         receivedBytes += bytes.readableBytes();
-        metrics.onInput(bytes.readableBytes());
+        metrics.onBytesReceived(bytes.readableBytes());
         session.onActive(System.nanoTime());
         if (closing) {
             bytes.release();
@@ -613,7 +614,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             inputEnded = true;
             hasClientLeft = true;
             memory.onInputEnded();
-            handler.endWait();
+            handler.stopWaiting();
             resume();
         }
     }
@@ -624,7 +625,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         hasClientLeft = true;
         closing = true;
         memory.release();
-        handler.end(null);
+        handler.cancelAll(null);
         frontEnd.connections().remove(session.id());
         replies.discard();
         input.discard();
@@ -690,18 +691,18 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private boolean isBlockedReadAheadFull() {
-        return handler.isWaiting() && input.lengthBytes() >= BLOCKED_READ_AHEAD_BYTES;
+        return handler.blocksNextRequest() && input.lengthBytes() >= BLOCKED_READ_AHEAD_BYTES;
     }
 
     /** Processes the next request. Returns false if no request can be processed yet. */
     private boolean processRequest() throws ProtocolException {
-        if (handler.isWaiting()) {
-            boolean progressed = handler.retry();
+        if (handler.blocksNextRequest()) {
+            boolean progressed = handler.retryDeferredRequest();
             endIfShuttingDown();
             endRequest();
             return progressed;
         }
-        if (handler.answersPings() && !access.isLimited() && takePings()) {
+        if (handler.allowsPingFastPath() && !access.isRestricted() && takePings()) {
             return true;
         }
         Arguments request = input.take();
@@ -716,7 +717,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Releases the request unless it is deferred. Pending replies keep their own reference. */
     private void endRequest() {
-        if (!handler.keepsRequest()) {
+        if (!handler.hasDeferredRequest()) {
             recorder.setRequest(null);
         }
     }
@@ -729,12 +730,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         for (int i = 0; i < count; i++) {
             replies.immediate(PingFastPath.PONG);
         }
-        recorder.onPings(frontEnd.commands().ping(), count);
+        recorder.onPings(frontEnd.commands().pingCommand(), count);
         return true;
     }
 
     /** Records the metrics of a command that has been answered. */
-    public void onAnswered(CommandDescriptor command) {
+    public void onCommandCompleted(CommandDescriptor command) {
         recorder.onAnswered(command);
     }
 
@@ -755,11 +756,11 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Counts a command that was rejected before execution, or is unknown (null). */
-    public void onRejected(@Nullable CommandDescriptor command) {
+    public void onCommandRejected(@Nullable CommandDescriptor command) {
         if (command == null) {
             metrics.onUnknownCommand();
         } else {
-            metrics.onRejected(command.index());
+            metrics.onCommandRejected(command.index());
         }
     }
 
@@ -772,7 +773,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void onProtocolError(ProtocolException problem) {
-        String text = problem.reply();
+        String text = problem.errorReply();
         if (text != null) {
             replyError(text);
         }
@@ -781,12 +782,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     private void send() {
         replies.flush();
-        metrics.onOutput(replies.takeOutputBytes());
+        metrics.onBytesSent(replies.takeOutputBytes());
         if (!closed) {
             memory.update(backPressure.inFlightBytes(), pushFlow.unsentBytes());
         }
         boolean finished = closing || (inputEnded && !backPressure.isStalled());
-        if (finished && !closed && replies.isEmpty() && !handler.keepsRequest()) {
+        if (finished && !closed && replies.isEmpty() && !handler.hasDeferredRequest()) {
             channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         }
     }

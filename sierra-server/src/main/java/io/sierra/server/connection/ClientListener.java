@@ -59,7 +59,7 @@ public final class ClientListener implements AutoCloseable {
         NettyTransport ioModel = NettyTransport.best();
         warnOfMissingEpoll();
         PermissionChangeListener permissions = new PermissionChangeListener(frontEnd);
-        access.accounts().onChange(permissions);
+        access.accounts().setChangeListener(permissions);
         eventLoops =
                 new MultiThreadIoEventLoopGroup(
                         options.listener().eventLoops(),
@@ -78,20 +78,20 @@ public final class ClientListener implements AutoCloseable {
                     tls.isOnly()
                             ? tlsChannel
                             : bind(bootstrap, acceptor, options.listener().address());
-            tls.context().followFiles();
+            tls.context().watchFiles();
         }
-        access.warnOfOpenDoor(localAddress().getAddress());
+        access.warnIfUnprotected(localAddress().getAddress());
         if (tlsChannel != null && !tlsChannel.equals(serverChannel)) {
-            access.warnOfOpenDoor(((InetSocketAddress) tlsChannel.localAddress()).getAddress());
+            access.warnIfUnprotected(((InetSocketAddress) tlsChannel.localAddress()).getAddress());
         }
         secondTimer =
                 eventLoops
                         .next()
                         .scheduleAtFixedRate(
                                 () -> {
-                                    frontEnd.metrics().onSecond();
-                                    frontEnd.pollers().expire(System.nanoTime());
-                                    frontEnd.commands().onSecond();
+                                    frontEnd.metrics().onTick();
+                                    frontEnd.pollers().expireIdleConsumers(System.nanoTime());
+                                    frontEnd.commands().onTick();
                                     permissions.onSecond();
                                 },
                                 1,
@@ -100,7 +100,7 @@ public final class ClientListener implements AutoCloseable {
     }
 
     /** Preloads Netty and its native transport. Meant to run in parallel with startup. */
-    public static void prepare() {
+    public static void preloadClasses() {
         NettyTransport.best();
         ALLOCATOR.ioBuffer(BudgetedRecvAllocator.FIRST_READ_BYTES).release();
     }
@@ -177,7 +177,7 @@ public final class ClientListener implements AutoCloseable {
      *
      * @param codec the handlers that translate between the connection's protocol and RESP
      */
-    public void takeOver(Channel connection, List<ChannelHandler> codec) {
+    public void adoptConnection(Channel connection, List<ChannelHandler> codec) {
         connection
                 .deregister()
                 .addListener(_ ->
@@ -195,12 +195,12 @@ public final class ClientListener implements AutoCloseable {
     private void serve(Channel connection, List<ChannelHandler> codec) {
         connection.config().setOptions(connectionOptions);
         connection.pipeline().addLast(codec.toArray(ChannelHandler[]::new));
-        String refusal =
+        String rejection =
                 tls == null
                         ? null
-                        : tls.refusalWithout(
+                        : tls.rejectionWithout(
                                 connection.remoteAddress(), localAddress().getAddress());
-        acceptor.takeOver(connection, refusal);
+        acceptor.takeOver(connection, rejection);
         connection.config().setAutoRead(true);
     }
 
@@ -226,7 +226,7 @@ public final class ClientListener implements AutoCloseable {
                         .childOption(
                                 ChannelOption.WRITE_BUFFER_WATER_MARK,
                                 new WriteBufferWaterMark(
-                                        options.buffers().outputLowBytes(),
+                                        options.buffers().outputLowWatermarkBytes(),
                                         options.buffers().outputHighBytes()))
                         .childOption(
                                 ChannelOption.RECVBUF_ALLOCATOR,

@@ -15,8 +15,8 @@ import io.sierra.server.access.Account;
 import io.sierra.server.access.AuthorizedEventReader;
 import io.sierra.server.access.User;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.state.UserAccountStream;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The login state of one client connection, and the permission checks for its requests. For an
- * unrestricted client, the only check is {@link #needsChecks}. All clients are unrestricted until
- * users are defined.
+ * unrestricted client, the only check is {@link #needsAuthorization}. All clients are unrestricted
+ * until users are defined.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientPermissions {
@@ -72,15 +72,15 @@ public final class ClientPermissions {
         this.access = access;
         this.onLoginRevoked = onLoginRevoked;
         this.isTrusted = access.protectedMode().trusts(client, server);
-        this.usersLoaded = access.areUsersKnown();
-        begin();
+        this.usersLoaded = access.areUsersLoaded();
+        resetLogin();
     }
 
     /** Resets the login to that of a new connection. */
-    public void begin() {
-        Account everybody = access.accounts().everybody();
+    public void resetLogin() {
+        Account everybody = access.accounts().defaultAccount();
         hasLoggedIn = false;
-        setAccount(isTrusted && everybody.user().isOpen() ? everybody : null);
+        setAccount(isTrusted && everybody.user().allowsPasswordlessLogin() ? everybody : null);
     }
 
     /** Sets the client's user, and returns true if the user changed. */
@@ -112,8 +112,8 @@ public final class ClientPermissions {
         Account known = account;
         if (admitted != null && known != null && needsReview()) {
             provisionalUser = null;
-            if (!known.user().acceptsLoginsOf(admitted)) {
-                begin();
+            if (!known.user().acceptsAllPasswordsOf(admitted)) {
+                resetLogin();
                 onLoginRevoked.run();
             }
         }
@@ -124,10 +124,10 @@ public final class ClientPermissions {
      * protected mode applies only if the default user has no password: other users without a
      * password were created deliberately.
      */
-    public boolean accepts(Account wanted) {
+    public boolean mayLogInAs(Account wanted) {
         return isTrusted
-                || !wanted.user().isOpen()
-                || !access.accounts().everybody().user().isOpen();
+                || !wanted.user().allowsPasswordlessLogin()
+                || !access.accounts().defaultAccount().user().allowsPasswordlessLogin();
     }
 
     /** Returns true if the client is logged in as one of the accounts. Thread-safe. */
@@ -148,71 +148,73 @@ public final class ClientPermissions {
     }
 
     /** Returns true if the client is restricted or unauthenticated, or users are loading. */
-    public boolean isLimited() {
+    public boolean isRestricted() {
         if (!areUsersKnown()) {
             return true;
         }
         Account known = account;
-        return known == null || known.limits() != null;
+        return known == null || known.userIfRestricted() != null;
     }
 
-    /** Returns true if a request needs {@link #mustWait} and {@link #refusal}. */
-    public boolean needsChecks() {
-        return isLimited() || provisionalUser != null || !access.areUsersConfirmed();
+    /**
+     * Returns true if a request needs {@link #mustWaitForUsers} and {@link #authorizationError}.
+     */
+    public boolean needsAuthorization() {
+        return isRestricted() || provisionalUser != null || !access.areUsersConfirmed();
     }
 
     private boolean areUsersKnown() {
-        if (!usersLoaded && access.areUsersKnown()) {
+        if (!usersLoaded && access.areUsersLoaded()) {
             usersLoaded = true;
             if (!hasLoggedIn) {
-                begin(); // the loaded users may require authentication
+                resetLogin(); // the loaded users may require authentication
             }
         }
         return usersLoaded;
     }
 
     /** Returns the user if the user's permissions are restricted, or else null. */
-    public @Nullable User limits() {
+    public @Nullable User userIfRestricted() {
         Account known = account;
-        return known == null ? null : known.limits();
+        return known == null ? null : known.userIfRestricted();
     }
 
     /** Returns true if the client may read every stream except {@code $users}. */
-    public boolean seesEveryStream() {
-        User limits = limits();
-        return limits == null || limits.seesEveryStream();
+    public boolean mayReadAllStreams() {
+        User limits = userIfRestricted();
+        return limits == null || limits.mayReadAllStreams();
     }
 
     /** Returns true if the list is not empty and the client may read all of its streams. */
-    public boolean seesAll(List<byte[]> streams) {
+    public boolean mayReadAll(List<byte[]> streams) {
         return !streams.isEmpty()
                 && streams.stream()
                         .allMatch(id ->
-                                StreamId.problemWith(id) == null && sees(StreamId.ofUtf8(id)));
+                                StreamId.problemWith(id) == null && mayRead(StreamId.ofUtf8(id)));
     }
 
     /**
      * Returns true if the command cannot be authorized until the users are loaded and confirmed.
      */
-    public boolean mustWait(CommandSpec command, Arguments request) {
+    public boolean mustWaitForUsers(CommandSpec command, Arguments request) {
         String name = nameOf(command, request);
         if (name == null || command.flags().contains(NEEDS_NO_LOGIN)) {
             return false;
         }
         return areUsersKnown()
-                ? access.isConfirmationPending() && !access.acceptsUnconfirmedUsers(name)
-                : !access.isHarmless(name);
+                ? access.isUserConfirmationPending() && !access.acceptsUnconfirmedUsers(name)
+                : !access.isAllowedBeforeUsersLoad(name);
     }
 
     public boolean needsLogin() {
         if (account == null) {
-            begin(); // the default user's password may have been removed
+            resetLogin(); // the default user's password may have been removed
         }
         return account == null;
     }
 
     /** Returns the error text if the client may not run the command, or else null. */
-    public @Nullable String refusal(CommandSpec command, Arguments request) {
+    public @Nullable String authorizationError(CommandSpec command, Arguments request) {
         if (command.flags().contains(NEEDS_NO_LOGIN)) {
             return null;
         }
@@ -220,7 +222,7 @@ public final class ClientPermissions {
         reviewProvisionalLogin();
         Account known = needsLogin() ? null : account;
         if (known == null) {
-            return noLogin();
+            return authRequiredError();
         }
         String name = nameOf(command, request);
         if (!isConfirmed && name != null && !access.acceptsUnconfirmedUsers(name)) {
@@ -233,17 +235,17 @@ public final class ClientPermissions {
     }
 
     /** Returns the "authentication required" error for HELLO, which has its own AUTH option. */
-    public String noLoginWithHello() {
-        String text = noLogin();
+    public String helloAuthRequiredError() {
+        String text = authRequiredError();
         return text.equals(NO_LOGIN) ? NO_LOGIN_WITH_HELLO : text;
     }
 
-    public String noLogin() {
-        if (access.isDefaultLocked()) {
+    public String authRequiredError() {
+        if (access.isDefaultUserLocked()) {
             return "NOAUTH " + UserAccountStream.NO_PASSWORD;
         }
-        return access.accounts().everybody().user().isOpen()
-                ? access.protectedMode().denial()
+        return access.accounts().defaultAccount().user().allowsPasswordlessLogin()
+                ? access.protectedMode().denialMessage()
                 : NO_LOGIN;
     }
 
@@ -253,13 +255,13 @@ public final class ClientPermissions {
         if (subcommand != null) {
             return command.name() + "|" + subcommand.name();
         }
-        boolean needsSubcommand = !command.subcommands().isEmpty() && !command.acceptsCount(1);
+        boolean needsSubcommand = !command.subcommands().isEmpty() && !command.hasValidArity(1);
         return needsSubcommand ? null : command.name();
     }
 
     /** Returns the error text if the client may not append these events, or else null. */
-    public @Nullable String refusal(Command.Write write) {
-        User limits = limits();
+    public @Nullable String authorizationError(Command.Write write) {
+        User limits = userIfRestricted();
         if (limits != null) {
             for (NewEvent event : write.events()) {
                 StreamId stream = event.streamId();
@@ -270,7 +272,7 @@ public final class ClientPermissions {
             }
             for (StreamCheck check : write.checks()) {
                 // An append reveals the version of its stream anyway.
-                if (!limits.sees(check.streamId())
+                if (!limits.mayRead(check.streamId())
                         && (write.events().isEmpty() || !limits.mayAppendTo(check.streamId()))) {
                     return NO_STREAM_PERMISSION;
                 }
@@ -292,7 +294,7 @@ public final class ClientPermissions {
                 return "INVALIDARG stream %s is a system stream: use ELATER"
                         .formatted(event.streamId());
             }
-            if (access.isTakenForRules(event.streamId())) {
+            if (access.isReservedForRetention(event.streamId())) {
                 return "INVALIDARG " + SystemStreamWriteGuard.USE_ERETAIN;
             }
         }
@@ -301,30 +303,30 @@ public final class ClientPermissions {
 
     /** Throws if the request names a stream that the client may not read, existing or not. */
     public void requireReadable(Request request) {
-        if (limits() != null) {
+        if (userIfRestricted() != null) {
             request.streams().forEach(this::requireReadable);
         }
     }
 
     /** Throws if the client may not read the stream, whether or not it exists. */
     public void requireReadable(StreamId stream) {
-        if (!sees(stream)) {
-            throw new RefusedException(
+        if (!mayRead(stream)) {
+            throw new CommandRejectedException(
                     "%s: this user may not read the stream %s"
                             .formatted(NO_STREAM_PERMISSION, TextExcerpt.of(stream.utf8())));
         }
     }
 
     /** Returns true if the client may read the stream. */
-    public boolean sees(StreamId stream) {
-        User limits = limits();
-        return limits == null || limits.sees(stream);
+    public boolean mayRead(StreamId stream) {
+        User limits = userIfRestricted();
+        return limits == null || limits.mayRead(stream);
     }
 
     /** Restricts a filter to the events that the client may read. */
-    public EventFilter seen(EventFilter filter) {
+    public EventFilter restrictToReadable(EventFilter filter) {
         Account known = account;
-        if (known == null || known.limits() == null) {
+        if (known == null || known.userIfRestricted() == null) {
             return filter;
         }
         EventFilter visible = AuthorizedEventReader.filter(known);
@@ -332,13 +334,13 @@ public final class ClientPermissions {
     }
 
     /** Returns true if the client may subscribe to all channels or patterns in the request. */
-    public boolean mayHear(boolean arePatterns, Arguments request) {
-        User limits = limits();
+    public boolean maySubscribe(boolean arePatterns, Arguments request) {
+        User limits = userIfRestricted();
         for (int i = 1; i < request.count() && limits != null; i++) {
             boolean isAllowed =
                     arePatterns
-                            ? limits.mayHearAll(request.text(i))
-                            : limits.mayHear(request.bytes(i));
+                            ? limits.maySubscribeToPattern(request.text(i))
+                            : limits.maySubscribeToChannel(request.bytes(i));
             if (!isAllowed) {
                 return false;
             }
@@ -348,7 +350,7 @@ public final class ClientPermissions {
 
     /** Returns the error text for a failed append, without revealing a hidden stream's name. */
     String textOf(Failure failure, PartitionKey key) {
-        return failure instanceof Failure.EventIdConflict(var id, var stream, _) && !sees(stream)
+        return failure instanceof Failure.EventIdConflict(var id, var stream, _) && !mayRead(stream)
                 ? "IDCONFLICT event " + id + " already exists with other content"
                 : ErrorReplies.ofAppend(failure, key);
     }

@@ -2,7 +2,7 @@ package io.sierra.server.connection;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.EventId;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.BatchReadPrefetcher;
 import io.sierra.storage.read.EventReader;
@@ -22,7 +22,7 @@ public non-sealed interface ClientReadRequest extends Request {
     interface Listing extends ClientReadRequest {}
 
     /** Returns the id of the partition to read, or {@link #ANY_PARTITION}. */
-    default int partitionIn(Node node) {
+    default int partitionId(Node node) {
         return ANY_PARTITION;
     }
 
@@ -39,7 +39,7 @@ public non-sealed interface ClientReadRequest extends Request {
      * only the likely ones, and calls {@link ReadContext#requireCurrent} if it needs others.
      */
     default int[] partitionsToAwait(Node node) {
-        int partitionId = partitionIn(node);
+        int partitionId = partitionId(node);
         return partitionId == ANY_PARTITION ? node.partitionIds() : new int[] {partitionId};
     }
 
@@ -48,35 +48,37 @@ public non-sealed interface ClientReadRequest extends Request {
     }
 
     /** Returns true if the read needs a snapshot of all watermarks, taken after earlier appends. */
-    default boolean isOfOneInstant() {
+    default boolean needsConsistentCut() {
         return false;
     }
 
     /** Returns true if the read needs only the watermark, so the event loop can answer it. */
-    default boolean needsNoReader(Node node) {
+    default boolean needsOnlyWatermark(Node node) {
         return false;
     }
 
-    /** Returns true if the read is of a kind that the read cache serves; see {@link #cachedIn}. */
+    /**
+     * Returns true if the read is of a kind that the read cache serves; see {@link #cacheReader}.
+     */
     default boolean isCacheable() {
         return false;
     }
 
     /** Returns a reader with which the event loop may try to answer from memory, or null. */
-    default @Nullable EventReader cachedIn(Node node, long watermark) {
+    default @Nullable EventReader cacheReader(Node node, long watermark) {
         return null;
     }
 
     /** Returns true if the reply can be large. */
-    default boolean isPage() {
+    default boolean mayHaveLargeReply() {
         return true;
     }
 
-    /** Registers the data to prefetch from the partition that {@link #partitionIn} returned. */
-    default void announce(int partitionId, BatchReadPrefetcher ahead) {
-        ahead.scanPartition(0, 0); // placeholder: hints are matched to reads by index
+    /** Registers the data to prefetch from the partition that {@link #partitionId} returned. */
+    default void registerPrefetch(int partitionId, BatchReadPrefetcher ahead) {
+        ahead.addPartitionScan(0, 0); // placeholder: hints are matched to reads by index
     }
 
-    /** Reads and writes the reply. A {@link RefusedException} replaces it with an error. */
-    void answer(ReadContext context, RespWriter out) throws IOException;
+    /** Reads and writes the reply. A {@link CommandRejectedException} replaces it with an error. */
+    void writeReply(ReadContext context, RespWriter out) throws IOException;
 }

@@ -55,7 +55,7 @@ public final class ClientSession {
     }
 
     /** Sets the protocol version that the client requested with HELLO. */
-    public void negotiate(RespVersion wanted) {
+    public void setProtocolVersion(RespVersion wanted) {
         negotiated = true;
         identity = new ClientIdentity(wanted, name(), libraryName(), libraryVersion());
     }
@@ -65,7 +65,7 @@ public final class ClientSession {
         return readsLocally;
     }
 
-    public void readsLocally(boolean isLocal) {
+    public void setReadsLocally(boolean isLocal) {
         readsLocally = isLocal;
     }
 
@@ -94,7 +94,7 @@ public final class ClientSession {
         return identity.name();
     }
 
-    public void name(String newName) {
+    public void setName(String newName) {
         identity = new ClientIdentity(version(), newName, libraryName(), libraryVersion());
     }
 
@@ -103,7 +103,7 @@ public final class ClientSession {
     }
 
     /** Sets the library name. SierraDB's Rust client needs RESP3 maps but sends no HELLO. */
-    public void libraryName(String newName) {
+    public void setLibraryName(String newName) {
         boolean needsMaps =
                 !negotiated
                         && defaultProtocol == DefaultRespVersion.AUTO
@@ -116,7 +116,7 @@ public final class ClientSession {
         return identity.libraryVersion();
     }
 
-    public void libraryVersion(String newVersion) {
+    public void setLibraryVersion(String newVersion) {
         identity = new ClientIdentity(version(), name(), libraryName(), newVersion);
     }
 
@@ -130,7 +130,7 @@ public final class ClientSession {
     }
 
     /** Returns the {@link System#nanoTime} of the client's last input. */
-    public long activeAtNanos() {
+    public long lastActivityNanos() {
         return activeAtNanos;
     }
 
@@ -138,26 +138,26 @@ public final class ClientSession {
         lastCommand = command;
     }
 
-    public void listensTo(int newChannels, int newPatterns) {
+    public void setSubscriptionCounts(int newChannels, int newPatterns) {
         mode = new SessionMode(newChannels, newPatterns, queuedCommands());
     }
 
     /** Returns true if the client is subscribed to a channel or pattern. */
-    public boolean listens() {
+    public boolean isSubscribed() {
         SessionMode now = mode;
         return now.channels() + now.patterns() > 0;
     }
 
-    public int channels() {
+    public int channelCount() {
         return mode.channels();
     }
 
-    public int patterns() {
+    public int patternCount() {
         return mode.patterns();
     }
 
-    public void queues(int commands) {
-        mode = new SessionMode(channels(), patterns(), commands);
+    public void setQueuedCommandCount(int commands) {
+        mode = new SessionMode(channelCount(), patternCount(), commands);
     }
 
     public int queuedCommands() {

@@ -15,5 +15,5 @@ public interface CommandDescriptor {
     int index();
 
     /** Returns the request without the contents of events; null suppresses the entry. */
-    @Nullable Arguments forSlowLog(Arguments request, boolean hasFailed);
+    @Nullable Arguments redactForSlowLog(Arguments request, boolean hasFailed);
 }

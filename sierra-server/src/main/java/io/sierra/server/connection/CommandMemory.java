@@ -5,7 +5,7 @@ import io.sierra.protocol.reply.Failure;
 /** The memory that the commands of one client hold. Confined to the client's event loop. */
 public interface CommandMemory {
     /** Returns true if a request is deferred and has no placeholder in the reply queue yet. */
-    boolean keepsRequest();
+    boolean hasDeferredRequest();
 
     /** Returns the approximate memory used by the client's state, in bytes. */
     long heldBytes();

@@ -53,7 +53,7 @@ final class CommandMetricsRecorder {
      * Sets the current request. Null releases the request, which an idle client must not retain.
      */
     void setRequest(@Nullable Arguments current) {
-        request = current == null ? null : SlowLog.shownOf(current);
+        request = current == null ? null : SlowLog.truncateArguments(current);
     }
 
     void onRequest(Arguments next) {
@@ -75,7 +75,7 @@ final class CommandMetricsRecorder {
     void onPings(CommandDescriptor ping, int count) {
         long end = System.nanoTime();
         long nanosEach = (end - startNanos) / count;
-        metrics.onFinished(ping.index(), count, nanosEach);
+        metrics.onCommandFinished(ping.index(), count, nanosEach);
         if (slowLog.isSlow(nanosEach)) {
             log(nanosEach, PING);
         }
@@ -91,9 +91,9 @@ final class CommandMetricsRecorder {
             CommandDescriptor command, long sinceNanos, boolean failed, @Nullable Arguments words) {
         long end = System.nanoTime();
         long nanos = end - sinceNanos;
-        metrics.onFinished(command.index(), nanos, failed);
+        metrics.onCommandFinished(command.index(), nanos, failed);
         if (slowLog.isSlow(nanos) && words != null) {
-            Arguments shown = command.forSlowLog(words, failed);
+            Arguments shown = command.redactForSlowLog(words, failed);
             if (shown != null) {
                 log(nanos, shown);
             }

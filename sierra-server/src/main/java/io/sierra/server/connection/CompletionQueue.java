@@ -49,7 +49,7 @@ public final class CompletionQueue implements AppendSink {
     }
 
     @Override
-    public void completed(AppendRequest request, AppendResult result) {
+    public void onCompleted(AppendRequest request, AppendResult result) {
         PendingAppend append = (PendingAppend) request;
         append.finish(result);
         if (result instanceof AppendResult.Refused(Failure.EventIdConflict conflict)) {
@@ -67,7 +67,7 @@ public final class CompletionQueue implements AppendSink {
     }
 
     /** Enqueues the result of a read or subscription. {@link #flush} wakes the event loop. */
-    public void completed(EventLoopCompletion completion) {
+    public void enqueue(EventLoopCompletion completion) {
         int counted = countedBytes(completion);
         if (counted > 0) {
             memory.addQueuedBytes(counted);
@@ -123,9 +123,9 @@ public final class CompletionQueue implements AppendSink {
         ClientConnection connection = completion.connection();
         try {
             connection.beforeCompletion();
-            completion.onEventLoop();
+            completion.runOnEventLoop();
         } catch (RuntimeException | OutOfMemoryError e) {
-            connection.closeSoon(e);
+            connection.closeOnError(e);
         }
         if (connection.markTouched()) {
             touched.add(connection);
@@ -136,7 +136,7 @@ public final class CompletionQueue implements AppendSink {
         try {
             connection.afterCompletions();
         } catch (RuntimeException | OutOfMemoryError e) {
-            connection.closeSoon(e);
+            connection.closeOnError(e);
         }
     }
 }

@@ -27,7 +27,7 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
             ConnectionServices frontEnd, ChannelGroup clients, Iterable<EventExecutor> eventLoops) {
         this(frontEnd, clients, new IdentityHashMap<>(), /* tls= */ null);
         for (EventExecutor eventLoop : eventLoops) {
-            EventLoopMetrics metrics = frontEnd.metrics().loop(loops.size());
+            EventLoopMetrics metrics = frontEnd.metrics().eventLoopMetrics(loops.size());
             CompletionQueue completions = new CompletionQueue(eventLoop, frontEnd.memory());
             loops.put(eventLoop, new EventLoopContext(completions, metrics));
         }
@@ -52,7 +52,8 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // a failure to close needs no handling
     protected void initChannel(Channel channel) {
-        if (!frontEnd.metrics().tryConnect(frontEnd.options().listener().maxConnections())) {
+        if (!frontEnd.metrics()
+                .tryAdmitConnection(frontEnd.options().listener().maxConnections())) {
             if (tls == null) {
                 channel.pipeline()
                         .addLast(new RejectionHandler(ErrorReplyClassifier.TOO_MANY_CLIENTS));
@@ -77,10 +78,10 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
 
     private record EventLoopContext(CompletionQueue completions, EventLoopMetrics metrics) {}
 
-    /** Serves an adopted connection, or rejects it with {@code refusal} if that is not null. */
-    void takeOver(Channel channel, @Nullable String refusal) {
+    /** Serves an adopted connection, or rejects it with {@code rejection} if that is not null. */
+    void takeOver(Channel channel, @Nullable String rejection) {
         // Add the acceptor as a handler, so that Netty closes the socket if initialization fails.
-        channel.pipeline().addLast(refusal == null ? this : new RejectionHandler(refusal));
+        channel.pipeline().addLast(rejection == null ? this : new RejectionHandler(rejection));
         channel.pipeline().fireChannelActive();
     }
 

@@ -48,7 +48,8 @@ final class ConnectionMemory implements StalledClientMonitor.Client {
 
     /** Reports the connection's memory, including the bytes in flight and its unsent pushes. */
     void update(long inFlightBytes, long pushedBytes) {
-        long requests = input.heldBytes() + (commands.keepsRequest() ? input.takenBytes() : 0);
+        long requests =
+                input.heldBytes() + (commands.hasDeferredRequest() ? input.takenBytes() : 0);
         long replies = output.replyBytes() + pushedBytes;
         usage.hold(requests + inFlightBytes + replies + commands.heldBytes());
 
@@ -67,7 +68,7 @@ final class ConnectionMemory implements StalledClientMonitor.Client {
     /** Limits the input that Netty reads regardless of back-pressure when a client half-closes. */
     void onInputEnded() {
         if (input.lengthBytes() > ALWAYS_ALLOWED_BYTES && budget.isOverdrawn()) {
-            input.rejectRest(ErrorReplies.of(budget.full()));
+            input.rejectRest(ErrorReplies.of(budget.memoryFullFailure()));
         }
     }
 
@@ -77,7 +78,7 @@ final class ConnectionMemory implements StalledClientMonitor.Client {
     }
 
     @Override
-    public long awaitedBytes() {
+    public long bytesBlockedOnClient() {
         return unreadBytes() + partialRequestBytes() + transactionBytes();
     }
 
@@ -96,7 +97,7 @@ final class ConnectionMemory implements StalledClientMonitor.Client {
             input.rejectPartialRequest();
         }
         if (transactionBytes() > 0) {
-            commands.abortTransaction(budget.full());
+            commands.abortTransaction(budget.memoryFullFailure());
         }
     }
 

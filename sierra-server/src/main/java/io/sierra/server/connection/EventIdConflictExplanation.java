@@ -43,7 +43,7 @@ record EventIdConflictExplanation(String difference, List<StreamId> streams) {
     /** Returns the error with the difference, if the user may know it. */
     String addTo(String error, @Nullable User limits) {
         int start = error.lastIndexOf(UNEXPLAINED);
-        return start < 0 || (limits != null && !streams.stream().allMatch(limits::sees))
+        return start < 0 || (limits != null && !streams.stream().allMatch(limits::mayRead))
                 ? error
                 : error.substring(0, start)
                         + difference
@@ -61,7 +61,7 @@ record EventIdConflictExplanation(String difference, List<StreamId> streams) {
         long end = reader.watermark(partitionId);
         ScanRange version = ScanRange.ascending(conflict.streamVersion(), conflict.streamVersion());
         Place place =
-                FirstEventReader.inStream(
+                FirstEventReader.readFromStream(
                                 reader,
                                 conflict.streamId(),
                                 write.partitionKey(),
@@ -99,7 +99,7 @@ record EventIdConflictExplanation(String difference, List<StreamId> streams) {
             String part =
                     sequence < 0
                             ? MISSING
-                            : FirstEventReader.inPartition(
+                            : FirstEventReader.readFromPartition(
                                             reader,
                                             partitionId,
                                             ScanRange.ascending(sequence, sequence),

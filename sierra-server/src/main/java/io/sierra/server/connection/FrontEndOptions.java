@@ -92,7 +92,7 @@ public record FrontEndOptions(
     public record BufferLimits(
             int maxInFlight, long maxInFlightBytes, int outputHighBytes, long memoryBytes) {
         /** Returns the unsent reply bytes at which reading resumes. */
-        public int outputLowBytes() {
+        public int outputLowWatermarkBytes() {
             return outputHighBytes / OUTPUT_LOW_DIVISOR;
         }
     }

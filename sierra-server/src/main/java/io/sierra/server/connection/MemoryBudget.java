@@ -114,7 +114,7 @@ public final class MemoryBudget {
     /**
      * Returns true if optional work may hold more memory, which is within an eighth of the budget.
      */
-    public boolean hasSpare(long lengthBytes) {
+    public boolean hasSpareCapacity(long lengthBytes) {
         return held.get() + lengthBytes <= bytesAt(Level.BUSY);
     }
 
@@ -163,7 +163,7 @@ public final class MemoryBudget {
     }
 
     /** Returns the size from which metadata and payloads are streamed instead of copied. */
-    public int longReplyBytes() {
+    public int streamingThresholdBytes() {
         return isLow() ? LOW_MEMORY_STREAMING_THRESHOLD_BYTES : STREAMING_THRESHOLD_BYTES;
     }
 
@@ -171,7 +171,7 @@ public final class MemoryBudget {
      * Blocks until the event loops have drained enough queued results. Callers must first flush
      * their own results. Event loops never wait for callers, so this cannot deadlock.
      */
-    public void awaitRoom() {
+    public void awaitCapacity() {
         while (!hasRoom()) {
             LockSupport.parkNanos(PAUSE_NANOS);
         }
@@ -192,7 +192,7 @@ public final class MemoryBudget {
     }
 
     /** Returns the failure for a request that is rejected for lack of memory. */
-    public Failure full() {
+    public Failure memoryFullFailure() {
         return new Failure.MemoryFull(/* neededBytes= */ 0, limitBytes);
     }
 
@@ -230,7 +230,7 @@ public final class MemoryBudget {
 
         /** Reserves memory until the next {@link #hold} reports the actual usage. */
         @Override
-        public boolean tryTake(long moreBytes, long requestBytes) {
+        public boolean tryReserve(long moreBytes, long requestBytes) {
             // The only large request has not caused the overload, which may come from slow readers.
             boolean isAlone =
                     held.get() - ownBytes <= bytesAt(Level.BUSY)

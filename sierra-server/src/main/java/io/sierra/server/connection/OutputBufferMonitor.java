@@ -36,7 +36,7 @@ final class OutputBufferMonitor {
         this.replies = replies;
         this.pushFlow = pushFlow;
         this.highBytes = limits.outputHighBytes();
-        this.lowBytes = limits.outputLowBytes();
+        this.lowBytes = limits.outputLowWatermarkBytes();
         this.onDrained = onDrained;
     }
 

@@ -52,7 +52,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, EventL
         this.startNanos = connection.startNanos();
         this.lengthBytes = lengthBytes(command);
         this.request = connection.request();
-        this.reportsIdConflictLast = !connection.access().seesEveryStream();
+        this.reportsIdConflictLast = !connection.permissions().mayReadAllStreams();
     }
 
     @Override
@@ -80,7 +80,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, EventL
     }
 
     @Override
-    public final void onEventLoop() {
+    public final void runOnEventLoop() {
         done = true;
         connection.onAppendDone(this);
     }
@@ -138,23 +138,28 @@ public class PendingAppend extends AppendRequest implements PendingReply, EventL
     @Override
     public void writeTo(ReplyQueue out) {
         switch (result()) {
-            case Refused(var failure) when isNil(failure) -> out.writer(version).nullValue();
+            case Refused(var failure) when isNil(failure) -> out.writer(version).writeNull();
             case Refused(var failure) ->
-                    out.writer(version).error(connection.explained(errorText(failure)));
+                    out.writer(version)
+                            .writeError(connection.withFencingReason(errorText(failure)));
             case Appended appended -> writeAppended(appended, out);
         }
     }
 
     /** Returns true if the failure gets a nil reply instead of an error. */
     final boolean isNil(Failure failure) {
-        return reply.isNil(failure);
+        return reply.repliesWithNil(failure);
     }
 
     public String errorText(Failure failure) {
         String own = reply.errorText(failure);
         String text =
-                own != null ? own : connection.access().textOf(failure, command.partitionKey());
-        return explanation == null ? text : explanation.addTo(text, connection.access().limits());
+                own != null
+                        ? own
+                        : connection.permissions().textOf(failure, command.partitionKey());
+        return explanation == null
+                ? text
+                : explanation.addTo(text, connection.permissions().userIfRestricted());
     }
 
     protected void writeAppended(Appended appended, ReplyQueue out) {

@@ -11,7 +11,8 @@ public record PendingPushMessages(RespBuffer frames, int heldBytes, PushFlowCont
         implements PendingReply {
     /** Creates a block and charges it to flow control. Streamed values count as one chunk. */
     public static PendingPushMessages of(RespBuffer frames, PushFlowControl flow) {
-        int heldBytes = frames.heldBytes() + (frames.hasLongValues() ? flow.pieceBytes() : 0);
+        int heldBytes =
+                frames.heldBytes() + (frames.hasStreamedValues() ? flow.chunkSizeBytes() : 0);
         flow.onEncoded(heldBytes);
         return new PendingPushMessages(frames, heldBytes, flow);
     }

@@ -70,9 +70,9 @@ final class PendingRead extends AsyncEncodedReply {
         this.isGuarded = isGuarded;
         this.blocksAppends =
                 request instanceof ClientReadRequest.Listing
-                        || (isGuarded && request.isOfOneInstant());
+                        || (isGuarded && request.needsConsistentCut());
         this.requestBytes = REQUEST_COPIES * connection.commandBytes();
-        this.limits = connection.access().limits();
+        this.limits = connection.permissions().userIfRestricted();
         this.isTransactionCommitted = connection.isTransactionCommitted();
     }
 
@@ -101,7 +101,7 @@ final class PendingRead extends AsyncEncodedReply {
 
     /**
      * Returns all watermarks by partition id; empty unless {@link
-     * ClientReadRequest#isOfOneInstant}.
+     * ClientReadRequest#needsConsistentCut}.
      */
     long[] ends() {
         return ends;
@@ -109,7 +109,7 @@ final class PendingRead extends AsyncEncodedReply {
 
     /** Bounds the read by what this node's readers see now. */
     void takeWatermarks(Node node) {
-        if (request.isOfOneInstant()) {
+        if (request.needsConsistentCut()) {
             ends = new long[node.partitioning().partitionCount()];
             Arrays.setAll(ends, id -> visibleEnd(id, node));
         }
@@ -174,7 +174,7 @@ final class PendingRead extends AsyncEncodedReply {
 
     /** Extends the read to further partitions. The others keep their watermarks. */
     void addCurrentPartitions(int[] ids, Node node) {
-        if (request.isOfOneInstant()) {
+        if (request.needsConsistentCut()) {
             long[] before = ends;
             takeWatermarks(node);
             for (int id : currentPartitions) {
@@ -260,7 +260,7 @@ final class PendingRead extends AsyncEncodedReply {
 
     @Override
     public void fail(String text) {
-        super.fail(isTransactionCommitted ? ErrorReplies.besideStored(text) : text);
+        super.fail(isTransactionCommitted ? ErrorReplies.afterCommittedTransaction(text) : text);
     }
 
     @Override

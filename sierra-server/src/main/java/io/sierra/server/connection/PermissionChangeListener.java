@@ -20,7 +20,7 @@ final class PermissionChangeListener implements Consumer<Set<Account>> {
     @Override
     public void accept(Set<Account> changed) {
         for (ClientConnection client : frontEnd.connections().values()) {
-            if (client.access().concerns(changed)) {
+            if (client.permissions().concerns(changed)) {
                 // The queue that also carries events, so that no later event overtakes the notice.
                 client.resumeAfter(() -> onChange(client));
             }
@@ -32,21 +32,21 @@ final class PermissionChangeListener implements Consumer<Set<Account>> {
         for (ClientConnection client : frontEnd.connections().values()) {
             if (!isConfirmed) {
                 client.resumeAfter(() -> endWorkIfUnconfirmed(client));
-            } else if (client.access().needsReview()) {
-                client.resumeAfter(client.access()::reviewProvisionalLogin);
+            } else if (client.permissions().needsReview()) {
+                client.resumeAfter(client.permissions()::reviewProvisionalLogin);
             }
         }
     }
 
     private void endWorkIfUnconfirmed(ClientConnection client) {
         if (!frontEnd.access().areUsersConfirmed()) {
-            client.handler().onUnconfirmedUsers();
+            client.handler().onUserListUnconfirmed();
         }
     }
 
     private void onChange(ClientConnection client) {
-        Account account = client.access().account();
+        Account account = client.permissions().account();
         boolean isUserDeleted = account != null && !frontEnd.access().accounts().has(account);
-        client.handler().onChangedRights(isUserDeleted);
+        client.handler().onPermissionsChanged(isUserDeleted);
     }
 }

@@ -35,18 +35,18 @@ public final class PushFlowControl {
      * Returns true if more pushes may be produced. While memory is low, this requires that the
      * connection has no unsent pushes, so that slow clients cannot starve other clients.
      */
-    public boolean hasRoom() {
+    public boolean hasCapacity() {
         long bytes = unsent.get();
         return bytes == 0 || (bytes < HIGH_BYTES && !memory.isLow());
     }
 
     /** Blocks while too many results are queued for the event loops of all connections. */
-    public void awaitEventLoops() {
-        memory.awaitRoom();
+    public void awaitEventLoopCapacity() {
+        memory.awaitCapacity();
     }
 
     /** Returns the current chunk size. Larger values are streamed from storage. */
-    public int pieceBytes() {
+    public int chunkSizeBytes() {
         return memory.isLow() ? SMALL_CHUNK_BYTES : CHUNK_BYTES;
     }
 
@@ -60,9 +60,9 @@ public final class PushFlowControl {
 
     /**
      * Registers a callback that the event loop runs when capacity may be available. The caller must
-     * check {@link #hasRoom} again afterwards, to avoid a lost wake-up.
+     * check {@link #hasCapacity} again afterwards, to avoid a lost wake-up.
      */
-    public void await(Runnable onCapacity) {
+    public void whenCapacityAvailable(Runnable onCapacity) {
         waiting.add(onCapacity);
     }
 

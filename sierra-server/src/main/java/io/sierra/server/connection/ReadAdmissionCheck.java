@@ -14,9 +14,9 @@ final class ReadAdmissionCheck {
         boolean isSinglePartition = partitionId != ClientReadRequest.ANY_PARTITION;
         Failure failure = isSinglePartition ? node.failureOf(partitionId) : null;
         if (failure == null
-                && (request.isOfOneInstant()
+                && (request.needsConsistentCut()
                         || (!isSinglePartition && node.availability().fencingReason() != null))) {
-            return KnownPartitionEndsCheck.unknown(node)
+            return KnownPartitionEndsCheck.partitionsWithUnknownEnd(node)
                     .mapToObj(Failure.PartitionUnreachable::new)
                     .findFirst()
                     .orElse(null);

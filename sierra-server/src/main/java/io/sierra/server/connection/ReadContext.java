@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * to which it may read, and the size limits of its reply.
  *
  * @param reader returns only the events that the user may read
- * @param partitionId the result of {@link ClientReadRequest#partitionIn}
+ * @param partitionId the result of {@link ClientReadRequest#partitionId}
  * @param watermark the exclusive upper bound of the read in that partition
- * @param ends all watermarks by partition id, if {@link ClientReadRequest#isOfOneInstant} is true
+ * @param ends all watermarks by partition id, if {@link ClientReadRequest#needsConsistentCut} is
+ *     true
  * @param currentPartitions the partitions that have passed a read barrier; null if the read needs
  *     none
  * @param hint the result of prefetching
@@ -75,11 +76,11 @@ public record ReadContext(
     }
 
     /** Returns a temporary buffer for the events of a page, which a short page does not outgrow. */
-    public RespBuffer newPageFrames() {
+    public RespBuffer newPageBuffer() {
         return new RespBuffer(allocator.buffer(PAGE_CAPACITY));
     }
 
-    public RespBuffer newFrames() {
+    public RespBuffer newBuffer() {
         return new RespBuffer(allocator.buffer(FIRST_CAPACITY));
     }
 
@@ -87,13 +88,13 @@ public record ReadContext(
      * Called after each step of a long read. After too many steps, restarts the read on a dedicated
      * thread, where it is cancelled if the client has disconnected.
      */
-    public static void requirePatience(int parts) throws IOException {
+    public static void checkLongRunningRead(int parts) throws IOException {
         if (parts <= MAX_PARTS_ON_SHARED_THREAD) {
             return;
         }
-        if (!ReadCancellation.hasOwnThread()) {
+        if (!ReadCancellation.isOnDedicatedThread()) {
             throw new WouldBlockException();
         }
-        ReadCancellation.beginNextSlice();
+        ReadCancellation.yieldToOtherReads();
     }
 }

@@ -6,9 +6,9 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.AuthorizedEventReader;
 import io.sierra.server.access.User;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.BatchReadPrefetcher;
@@ -49,7 +49,7 @@ final class ReadRequestExecutor {
     }
 
     Prefetcher prefetcher() {
-        return new Prefetcher(reader.readAhead());
+        return new Prefetcher(reader.newPrefetcher());
     }
 
     static final class Prefetcher {
@@ -62,11 +62,11 @@ final class ReadRequestExecutor {
         void prefetch(List<PendingRead> reads) {
             for (int i = 0; i < reads.size(); i++) {
                 PendingRead read = reads.get(i);
-                read.read().announce(read.partitionId(), ahead);
+                read.read().registerPrefetch(read.partitionId(), ahead);
             }
             ahead.fetch();
             for (int i = 0; i < reads.size(); i++) {
-                reads.get(i).setHint(ahead.hint(i));
+                reads.get(i).setHint(ahead.lookupResult(i));
             }
         }
     }
@@ -79,7 +79,7 @@ final class ReadRequestExecutor {
     }
 
     boolean needsNoReader(PendingRead read) {
-        return read.read().needsNoReader(node);
+        return read.read().needsOnlyWatermark(node);
     }
 
     /** Executes a read. A failure, such as corruption, affects only this read. */
@@ -89,27 +89,28 @@ final class ReadRequestExecutor {
 
     /** Executes a read if that needs no file, and returns true in that case. Never blocks. */
     boolean executeFromCache(PendingRead read) {
-        EventReader cached = read.read().cachedIn(node, read.watermark());
+        EventReader cached = read.read().cacheReader(node, read.watermark());
         return cached != null && execute(read, cached) == Outcome.DONE;
     }
 
     private Outcome execute(PendingRead read, EventReader source) {
         RespBuffer out = null;
         try {
-            int longFromBytes = memory.longReplyBytes();
+            int longFromBytes = memory.streamingThresholdBytes();
             ReadContext context = contextOf(read, source, longFromBytes);
-            out = context.newFrames();
+            out = context.newBuffer();
             RespWriter writer = new RespWriter(out, read.version(), longFromBytes);
             if (read.read() instanceof ChunkedReadRequest piecewise) {
                 ByteBuf bytes = out.bytes();
                 read.setGap(/* rest= */ null, 0);
-                piecewise.answer(context, writer, rest -> read.setGap(rest, bytes.writerIndex()));
+                piecewise.writeReply(
+                        context, writer, rest -> read.setGap(rest, bytes.writerIndex()));
             } else {
-                read.read().answer(context, writer);
+                read.read().writeReply(context, writer);
             }
             requireOnline(read.partitionId());
             if (!read.isPartlySent() && !memory.admitsReply(out.heldBytes())) {
-                throw new RefusedException(memory.full());
+                throw new CommandRejectedException(memory.memoryFullFailure());
             }
             read.succeed(out);
         } catch (WouldBlockException _) {
@@ -121,9 +122,9 @@ final class ReadRequestExecutor {
         } catch (ReaderPoolGuard.InArchiveException _) {
             release(out);
             return Outcome.NEEDS_COLD_STORAGE;
-        } catch (RefusedException e) {
+        } catch (CommandRejectedException e) {
             release(out);
-            read.fail(e.text());
+            read.fail(e.errorReply());
         } catch (ReadCancellation.AbandonedException e) {
             release(out);
             read.fail("ERR " + e.getMessage());
@@ -181,6 +182,8 @@ final class ReadRequestExecutor {
     }
 
     private Failure failureOf(Throwable e) {
-        return e instanceof OutOfMemoryError ? memory.full() : ReadExceptionMapper.of(e);
+        return e instanceof OutOfMemoryError
+                ? memory.memoryFullFailure()
+                : ReadExceptionMapper.toFailure(e);
     }
 }

@@ -90,16 +90,16 @@ final class ReadRequestSubmitter {
         PendingRead read = next == null ? sequencer.pollReady() : next;
         while (read != null && hasCapacityFor(read) && hasTurnFor(read)) {
             running++;
-            runningPages += read.read().isPage() ? 1 : 0;
+            runningPages += read.read().mayHaveLargeReply() ? 1 : 0;
             if (read.error() != null) {
-                read.onEventLoop();
+                read.runOnEventLoop();
                 done = true;
             } else if (readers.isUnneededFor(read)) {
                 readers.answer(read);
-                read.onEventLoop();
+                read.runOnEventLoop();
                 done = true;
             } else if (read.read().isCacheable() && answerFromCache(read)) {
-                read.onEventLoop();
+                read.runOnEventLoop();
                 hasUsedTurn = true;
                 done = true;
             } else {
@@ -144,7 +144,7 @@ final class ReadRequestSubmitter {
             unfinished--;
             unfinishedLists -= read.blocksAppends() ? 1 : 0;
         }
-        if (read.read().isPage()) {
+        if (read.read().mayHaveLargeReply()) {
             runningPages--;
             expectedPageBytes = replyBytes;
         }
@@ -203,7 +203,7 @@ final class ReadRequestSubmitter {
             return false;
         }
         long expected = (runningPages + 1) * expectedPageBytes;
-        return !read.read().isPage()
+        return !read.read().mayHaveLargeReply()
                 || (!replies.isStreaming()
                         && (runningPages == 0 || expected <= backPressure.readAheadBytes()));
     }

@@ -34,7 +34,8 @@ final class ReaderPool implements AutoCloseable {
     ReaderPool(
             Node node, FrontEndOptions options, ByteBufAllocator allocator, MemoryBudget memory) {
         this.executor =
-                new ReadRequestExecutor(node, node.reader().nearby(), options, allocator, memory);
+                new ReadRequestExecutor(
+                        node, node.reader().localOnly(), options, allocator, memory);
         this.slowReads =
                 new SlowReadExecutor(
                         options.reads().queueLength(),
@@ -46,7 +47,7 @@ final class ReaderPool implements AutoCloseable {
         // Use Netty's thread class, because only those threads get a buffer pool cache.
         var factory = new DefaultThreadFactory("sierra-reader", true);
         for (int i = 0; i < options.reads().threads(); i++) {
-            factory.newThread(() -> ReaderPoolGuard.run(this::run)).start();
+            factory.newThread(() -> ReaderPoolGuard.runWithoutColdStorage(this::run)).start();
         }
     }
 
@@ -57,7 +58,7 @@ final class ReaderPool implements AutoCloseable {
 
     /**
      * Executes a read on the calling thread. Only for reads with {@link
-     * ClientReadRequest#needsNoReader}.
+     * ClientReadRequest#needsOnlyWatermark}.
      */
     void answer(PendingRead read) {
         var _ = executor.execute(read);
@@ -79,7 +80,7 @@ final class ReaderPool implements AutoCloseable {
     static void reject(PendingRead read) {
         read.fail(FULL);
         CompletionQueue completions = read.connection().completions();
-        completions.completed(read);
+        completions.enqueue(read);
         completions.flush();
     }
 
@@ -104,7 +105,7 @@ final class ReaderPool implements AutoCloseable {
                 return;
             }
             if (sizer.begin(batch.size())
-                    || (batch.size() > 1 && PagePreloader.readsConcurrently())) {
+                    || (batch.size() > 1 && PagePreloader.supportsConcurrentReads())) {
                 long start = System.nanoTime();
                 prefetcher.prefetch(batch);
                 sizer.onFetched(batch.size(), System.nanoTime() - start);
@@ -121,7 +122,7 @@ final class ReaderPool implements AutoCloseable {
             if (!memory.hasRoom()) {
                 flush(batch, firstHeld, i);
                 firstHeld = i;
-                memory.awaitRoom();
+                memory.awaitCapacity();
             }
             execute(batch.get(i));
             if (System.nanoTime() - heldSince >= MAX_HELD_NANOS) {
@@ -137,7 +138,7 @@ final class ReaderPool implements AutoCloseable {
     private void execute(PendingRead read) {
         try {
             switch (executor.execute(read)) {
-                case DONE -> read.connection().completions().completed(read);
+                case DONE -> read.connection().completions().enqueue(read);
                 case NEEDS_OWN_THREAD -> slowReads.submit(read);
                 case NEEDS_COLD_STORAGE -> slowReads.submitToArchive(read);
             }

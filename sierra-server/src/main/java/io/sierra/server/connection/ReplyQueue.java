@@ -144,7 +144,7 @@ public final class ReplyQueue {
      * Replaces the {@link PendingReply} being written with the replies that {@code replies} adds.
      * These are sent before all replies that were already queued, even if they are still pending.
      */
-    public void inPlace(Runnable replies) {
+    public void replaceCurrentReply(Runnable replies) {
         countTailBytes();
         ArrayDeque<PendingReply> after = waiting;
         ByteBuf savedTail = tailBuffer;
@@ -179,7 +179,7 @@ public final class ReplyQueue {
 
     /** Writes an encoded reply and takes ownership of it. */
     void frames(RespBuffer encoded) {
-        if (encoded.hasLongValues()) {
+        if (encoded.hasStreamedValues()) {
             sendInChunks(encoded, () -> {});
         } else {
             frames(encoded.bytes());
@@ -203,7 +203,7 @@ public final class ReplyQueue {
         if (afterGapBytes > 0) {
             addFirst(new BufferedReplies(bytes.retainedSlice(gapIndex, afterGapBytes)));
             blockedBytes += afterGapBytes;
-            piece.cut(gapIndex - bytes.readerIndex());
+            piece.truncate(gapIndex - bytes.readerIndex());
         }
         addFirst(rest);
         isFirstPartlySent = true;
@@ -255,7 +255,7 @@ public final class ReplyQueue {
 
     void writePush(PendingPushMessages pushes) {
         int heldBytes = pushes.heldBytes();
-        if (pushes.frames().hasLongValues()) {
+        if (pushes.frames().hasStreamedValues()) {
             sendInChunks(pushes.frames(), () -> pushFlow.onSentOrDiscarded(heldBytes));
             return;
         }

@@ -76,7 +76,7 @@ public sealed interface Request
         }
 
         /** Returns this request, to be rejected if a restore has invalidated a position. */
-        public Follow resumingAt(Supplier<List<ConsumerPosition>> stored) {
+        public Follow withResumePositions(Supplier<List<ConsumerPosition>> stored) {
             return new Follow(streams, isConsumer, latest, stored, begin);
         }
     }

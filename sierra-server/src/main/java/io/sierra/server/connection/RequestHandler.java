@@ -13,38 +13,38 @@ public interface RequestHandler extends CommandMemory {
     void handle(Arguments request);
 
     /** Returns true if an unfinished request blocks further requests. */
-    boolean isWaiting();
+    boolean blocksNextRequest();
 
     /** Tries to resume the blocking request, and returns true if it made progress. */
-    boolean retry();
+    boolean retryDeferredRequest();
 
     /** Returns true if another thread is still executing the deferred request. */
-    default boolean isWorking() {
+    default boolean isDeferredRequestRunning() {
         return false;
     }
 
     /** Makes a blocked read reply now with the events that are available. */
-    void endWait();
+    void stopWaiting();
 
     /** Returns true if the connection may answer PING with PONG without calling this handler. */
-    boolean answersPings();
+    boolean allowsPingFastPath();
 
     /** Ends all subscriptions and waiting requests, sending {@code reason} unless it is null. */
-    void end(@Nullable Failure reason);
+    void cancelAll(@Nullable Failure reason);
 
     /** Disconnects if the user was deleted, or has work that the old permissions authorized. */
-    void onChangedRights(boolean isUserDeleted);
+    void onPermissionsChanged(boolean isUserDeleted);
 
     /** Ends the subscriptions and blocked reads, whose user may have lost the permission. */
-    void onUnconfirmedUsers();
+    void onUserListUnconfirmed();
 
     interface Factory {
-        RequestHandler handlerOf(ClientConnection connection, ConnectionServices frontEnd);
+        RequestHandler create(ClientConnection connection, ConnectionServices frontEnd);
 
         /** Returns the PING command, which connections answer on a fast path. */
-        CommandDescriptor ping();
+        CommandDescriptor pingCommand();
 
         /** Called every second by one thread. */
-        void onSecond();
+        void onTick();
     }
 }

@@ -74,7 +74,7 @@ final class RequestReader {
 
     /** Returns the memory used by the most recently decoded request. */
     long takenBytes() {
-        return decoder.finishedBytes();
+        return decoder.lastRequestBytes();
     }
 
     /** See {@link RequestDecoder#rejectPartialRequest}. */
@@ -83,10 +83,10 @@ final class RequestReader {
     }
 
     /** Replaces the remaining input of a client that has stopped sending with one rejection. */
-    void rejectRest(String refusal) {
+    void rejectRest(String rejection) {
         decoder.rejectPartialRequest();
         buffer.discard();
-        rejectedRest = Arguments.refused(refusal);
+        rejectedRest = Arguments.rejected(rejection);
     }
 
     /** Releases unused buffer capacity. */

@@ -36,7 +36,7 @@ final class SlowReadExecutor {
                     .name("sierra-distant-read")
                     .start(() -> {
                         try {
-                            ReaderPoolGuard.run(() -> executeAsLongRead(read));
+                            ReaderPoolGuard.runWithoutColdStorage(() -> executeAsLongRead(read));
                         } finally {
                             permits.release();
                         }
@@ -47,7 +47,7 @@ final class SlowReadExecutor {
     }
 
     void submitToArchive(PendingRead read) {
-        archiveThreads.handOver(() -> executeAsLongRead(read), () -> ReaderPool.reject(read));
+        archiveThreads.submit(() -> executeAsLongRead(read), () -> ReaderPool.reject(read));
     }
 
     private void executeAsLongRead(PendingRead read) {
@@ -56,13 +56,13 @@ final class SlowReadExecutor {
 
     private void execute(PendingRead read) {
         try {
-            memory.awaitRoom();
+            memory.awaitCapacity();
             if (executor.execute(read) == ReadRequestExecutor.Outcome.NEEDS_COLD_STORAGE) {
                 submitToArchive(read);
                 return;
             }
             CompletionQueue completions = read.connection().completions();
-            completions.completed(read);
+            completions.enqueue(read);
             completions.flush();
         } catch (RuntimeException | Error e) {
             LOG.error("cannot send the reply to {}", read.command().name(), e);

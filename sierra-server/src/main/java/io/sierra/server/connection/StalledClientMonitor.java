@@ -22,7 +22,7 @@ final class StalledClientMonitor {
     /** The monitored connection. */
     interface Client {
         /** Returns the memory that only the client can free, by sending or by reading. */
-        long awaitedBytes();
+        long bytesBlockedOnClient();
 
         /** Returns a running count of the bytes received and sent. */
         long transferredBytes();
@@ -54,7 +54,7 @@ final class StalledClientMonitor {
 
     /** Starts checking the client every second, for as long as memory waits for it. */
     void watch() {
-        if (timer == null && client.awaitedBytes() > 0) {
+        if (timer == null && client.bytesBlockedOnClient() > 0) {
             onProgress();
             timer = eventLoop.get().scheduleWithFixedDelay(this::onSecond, 1, 1, TimeUnit.SECONDS);
         }
@@ -69,7 +69,7 @@ final class StalledClientMonitor {
     }
 
     private void onSecond() {
-        long awaitedBytes = client.awaitedBytes();
+        long awaitedBytes = client.bytesBlockedOnClient();
         if (awaitedBytes == 0) {
             stop();
         } else if (client.transferredBytes() - transferredAtProgress >= PROGRESS_BYTES) {

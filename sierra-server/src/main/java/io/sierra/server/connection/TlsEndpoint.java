@@ -19,13 +19,13 @@ public record TlsEndpoint(InetSocketAddress address, boolean isOnly, TlsContext 
      *
      * @param plaintextHost the address on which the plaintext port listens, if there is one
      */
-    @Nullable String refusalWithout(@Nullable SocketAddress client, InetAddress plaintextHost) {
+    @Nullable String rejectionWithout(@Nullable SocketAddress client, InetAddress plaintextHost) {
         boolean isLocal =
                 client instanceof InetSocketAddress from && from.getAddress().isLoopbackAddress();
         if (!isOnly && (isLocal || !plaintextHost.isLoopbackAddress())) {
             return null;
         }
-        if (context.asksForCertificates()) {
+        if (context.requiresClientCertificates()) {
             return "DENIED this server requires client certificates (tls.client_authorities), which"
                     + " the console does not support";
         }

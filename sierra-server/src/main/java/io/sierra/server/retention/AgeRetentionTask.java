@@ -115,11 +115,11 @@ final class AgeRetentionTask {
                 .keySet()
                 .removeIf(task -> !byDays.contains(task.rule) || !node.isLeader(task.partitionId));
         if (byDays.isEmpty()) {
-            ages.watch().pause();
+            ages.clockJumpDetector().pause();
             return false;
         }
-        long now = ages.look();
-        if (ages.watch().jumpMillis() != 0) {
+        long now = ages.checkClockAndRollSegments();
+        if (ages.clockJumpDetector().jumpMillis() != 0) {
             dueMillis.clear(); // the due times came from a clock that may be wrong
             return false;
         }
@@ -230,7 +230,7 @@ final class AgeRetentionTask {
         long latestMillis = Math.max(before.latestMillis, expiring.latestMillis);
         if (events > 0) {
             NewEvent tombstone =
-                    ExpiryTombstoneFactory.prefix(
+                    ExpiryTombstoneFactory.createPrefixExpiry(
                             task.partitionId,
                             task.rule.name(),
                             except,
@@ -242,7 +242,7 @@ final class AgeRetentionTask {
                                     /* isByAge= */ false,
                                     expiring.eventsEnd));
             Command.Append append =
-                    new Command.Append(Tombstone.keyOf(task.partitionId), tombstone);
+                    new Command.Append(Tombstone.partitionKeyOf(task.partitionId), tombstone);
             if (!streamsNeededByGroups(task).equals(grouped)
                     || !write(
                             rules,
@@ -391,14 +391,14 @@ final class AgeRetentionTask {
     /** Writes tombstones; returns false if the clock has jumped or the policies have changed. */
     private boolean write(PolicySet rules, List<TombstoneWriter.PreparedTombstone> found)
             throws IOException, RetentionException {
-        var _ = ages.look();
-        return ages.watch().jumpMillis() == 0 && tombstoneWriter.write(rules, found);
+        var _ = ages.checkClockAndRollSegments();
+        return ages.clockJumpDetector().jumpMillis() == 0 && tombstoneWriter.write(rules, found);
     }
 
     /** Returns the range that the latest prefix tombstone expired, whichever node wrote it. */
     private ExpiredRange lastExpiredRange(PolicyPartition task)
             throws IOException, RetentionException {
-        PartitionKey key = Tombstone.keyOf(task.partitionId);
+        PartitionKey key = Tombstone.partitionKeyOf(task.partitionId);
         long watermark = node.reader().watermark(task.partitionId);
         List<ExpiredRange> found = new ArrayList<>();
         long last = node.reader().streamVersion(Tombstone.STREAM, key, watermark);
@@ -457,7 +457,7 @@ final class AgeRetentionTask {
 
         void add(EventView event, boolean hasReasons) {
             events++;
-            if (!DisposableStreams.contain(EventFieldCopier.streamIdOf(event))) {
+            if (!DisposableStreams.isDisposable(EventFieldCopier.streamIdOf(event))) {
                 eventsEnd = event.partitionSequence() + 1;
             }
             long millis = TimeUnit.NANOSECONDS.toMillis(event.timestampNanos());
@@ -473,7 +473,7 @@ final class AgeRetentionTask {
     private ExpiryCandidates find(
             PolicySet rules, PolicyPartition task, Set<StreamId> exempt, long first, long end)
             throws IOException, RetentionException {
-        ExpiryCandidates expiring = new ExpiryCandidates(ages.look());
+        ExpiryCandidates expiring = new ExpiryCandidates(ages.checkClockAndRollSegments());
         Predicate<EventView> hasReasons = streamsWithReasons(task.partitionId);
         long next = first;
         while (next != ScanRange.NO_MORE && next < end) {

@@ -121,7 +121,8 @@ final class CountRetentionTask {
 
     private boolean followEvents(int partitionId) throws IOException, RetentionException {
         long watermark = node.reader().watermark(partitionId);
-        long first = node.reader().jumps(partitionId).skipForward(nextSequence[partitionId]);
+        long first =
+                node.reader().sequenceJumps(partitionId).skipForward(nextSequence[partitionId]);
         long end = Math.min(watermark, first + STEP_EVENTS);
         if (end <= nextSequence[partitionId]) {
             return false;

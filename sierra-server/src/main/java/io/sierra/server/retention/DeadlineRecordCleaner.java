@@ -120,9 +120,11 @@ final class DeadlineRecordCleaner {
                 return false;
             }
             NewEvent tombstone =
-                    ExpiryTombstoneFactory.prefix(
+                    ExpiryTombstoneFactory.createPrefixExpiry(
                             partitionId, Deadline.PREFIX, next.except(), next.first(), next.end());
-            if (BlockingAppend.to(node, new Command.Append(Tombstone.keyOf(partitionId), tombstone))
+            if (BlockingAppend.append(
+                            node,
+                            new Command.Append(Tombstone.partitionKeyOf(partitionId), tombstone))
                     instanceof AppendResult.Refused(Failure failure)) {
                 throw new RetentionException(failure);
             }

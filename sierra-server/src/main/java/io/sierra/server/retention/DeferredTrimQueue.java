@@ -23,7 +23,10 @@ final class DeferredTrimQueue {
 
     /** Maximum number of streams with a queued request. Further requests are dropped. */
     private static final int MAX_WAITING =
-            Math.clamp(Share.DEFERRED_TRIMS.bytes() / HEAP_BYTES_PER_REQUEST, 1, Integer.MAX_VALUE);
+            Math.clamp(
+                    Share.DEFERRED_TRIMS.limitBytes() / HEAP_BYTES_PER_REQUEST,
+                    1,
+                    Integer.MAX_VALUE);
 
     private final Node node;
     private final PolicyStore policyStore;
@@ -90,7 +93,7 @@ final class DeferredTrimQueue {
                 || !RetentionPolicyMatcher.includes(node, rules, rule, stream)) {
             return false;
         }
-        long before = Math.max(0, request.firstToKeep());
+        long before = Math.max(0, request.firstVersionToKeep());
         long kept = Math.max(0, trimPlanner.nextVersion(stream) - before);
         TombstoneWriter.PreparedTombstone tombstone =
                 trimPlanner.before(rule, stream, before, RetentionPolicy.excessOf(kept));

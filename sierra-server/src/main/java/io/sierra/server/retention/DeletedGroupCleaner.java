@@ -149,7 +149,7 @@ final class DeletedGroupCleaner {
             dueNanos = clock.nanoTime();
             return true;
         }
-        CheckpointStreams.dropDeletedFromCache(node);
+        CheckpointStreams.evictDeletedGroups(node);
         return false;
     }
 
@@ -192,10 +192,10 @@ final class DeletedGroupCleaner {
 
     private boolean isDeleted(ListedStream stream) throws IOException {
         if (SystemStreamKind.of(stream.streamId().toString()) == SystemStreamKind.PENDING) {
-            return workers.areAllDeleted(stream, node.reader());
+            return workers.areAllGroupsDeleted(stream, node.reader());
         }
         return SystemStreams.isOwnKey(stream.streamId(), stream.partitionKey())
-                && CheckpointStreams.isDeletion(node, stream.streamId(), stream.lastVersion());
+                && CheckpointStreams.isGroupDeletion(node, stream.streamId(), stream.lastVersion());
     }
 
     private boolean hasClientEvents(ListedStream stream) throws IOException {

@@ -142,7 +142,7 @@ final class FinishedDeadlineScanner {
         if (stored.version == 0) {
             return -1;
         }
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                         reader,
                         stored.stream,
                         stored.key,

@@ -67,7 +67,7 @@ final class GroupStateHistoryTrimmer {
                     && (node.features().contains(FormatFeatures.EXPIRED)
                             || CheckpointStreams.hasRetries(
                                     node, stream.id(), MIN_TRIMMED_STATES))) {
-                long end = CheckpointStreams.outdatedEnd(node, stream.id());
+                long end = CheckpointStreams.trimmableEndVersion(node, stream.id());
                 TombstoneWriter.PreparedTombstone tombstone =
                         trimPlanner.before(/* rule= */ null, stream, end, MIN_TRIMMED_STATES);
                 if (tombstone != null) {

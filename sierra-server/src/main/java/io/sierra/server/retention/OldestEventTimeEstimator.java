@@ -40,7 +40,7 @@ final class OldestEventTimeEstimator {
     private static OptionalLong readOldest(
             Node node, PolicySet rules, RetentionPolicy rule, PolicyVisibility visibility)
             throws IOException {
-        KnownPartitionEndsCheck.requireKnown(node);
+        KnownPartitionEndsCheck.requireAllEndsKnown(node);
         long oldest = Long.MAX_VALUE;
         StreamListCursor pages = rule.streams(node, id -> node.failureOf(id) == null);
         int read = 0;
@@ -48,7 +48,7 @@ final class OldestEventTimeEstimator {
         do {
             for (ListedStream stream : pages.next(MAX_READ)) {
                 if (read < MAX_READ
-                        && visibility.sees(stream.streamId())
+                        && visibility.mayRead(stream.streamId())
                         && RetentionPolicyMatcher.includes(
                                 node, rules, rule, StreamIdWithPartitionKey.of(stream))) {
                     read++;
@@ -65,7 +65,7 @@ final class OldestEventTimeEstimator {
     static OptionalLong millisFrom(Node node, ListedStream stream, long version)
             throws IOException {
         EventReader reader = node.reader();
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                         reader,
                         stream.streamId(),
                         stream.partitionKey(),

@@ -62,7 +62,7 @@ final class PolicyDryRun {
         int pageStreams = Math.min(PAGE_STREAMS, maxListed);
         for (int listed = 0; listed < maxListed && pages.hasMore(); listed += pageStreams) {
             for (ListedStream stream : pages.next(pageStreams)) {
-                if (visibility.sees(stream.streamId())
+                if (visibility.mayRead(stream.streamId())
                         && policy.equals(selecting.of(stream.streamId()))) {
                     matched++;
                     add(stream, changed);
@@ -78,7 +78,7 @@ final class PolicyDryRun {
                 hasTimes ? OptionalLong.of(millis.getMax()) : OptionalLong.empty(),
                 sample,
                 isComplete
-                        && visibility.seesAllOf(policy.pattern())
+                        && visibility.mayReadAllMatching(policy.pattern())
                         && !pages.hasMore()
                         && IntStream.range(0, node.partitioning().partitionCount())
                                 .allMatch(this::isOnline));

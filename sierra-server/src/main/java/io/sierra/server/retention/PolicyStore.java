@@ -91,7 +91,7 @@ final class PolicyStore {
      */
     private RetentionState stateAt(long version, long end) throws IOException {
         Optional<byte[]> payload =
-                FirstEventReader.inStream(
+                FirstEventReader.readFromStream(
                         node.reader(),
                         SystemStreams.RETENTION,
                         SystemStreams.KEY_OF_RULES,

@@ -12,31 +12,31 @@ import org.jspecify.annotations.Nullable;
  * that the user cannot read. A null user is unrestricted.
  */
 public record PolicyVisibility(@Nullable User user) {
-    public boolean sees(StreamId stream) {
-        return user == null || user.sees(stream);
+    public boolean mayRead(StreamId stream) {
+        return user == null || user.mayRead(stream);
     }
 
     /** Returns true if the user may read every stream under a pattern, including snapshots. */
-    public boolean seesAllOf(String pattern) {
+    public boolean mayReadAllMatching(String pattern) {
         if (pattern.endsWith("*")) {
-            return user == null || user.seesAllWith(prefixOf(pattern));
+            return user == null || user.mayReadAllWithPrefix(prefixOf(pattern));
         }
         StreamId stream = StreamId.of(pattern);
-        StreamId snapshots = SnapshotStreamNaming.of(stream);
-        return sees(stream) && (snapshots == null || sees(snapshots));
+        StreamId snapshots = SnapshotStreamNaming.snapshotStreamOf(stream);
+        return mayRead(stream) && (snapshots == null || mayRead(snapshots));
     }
 
     /**
      * Returns true if the user may see a policy's pattern: it covers readable streams and reveals
      * no other name. An overlap is not enough, because {@code *-public} overlaps every prefix.
      */
-    public boolean seesPattern(String pattern) {
+    public boolean mayViewPattern(String pattern) {
         if (!pattern.endsWith("*")) {
-            return sees(StreamId.of(pattern));
+            return mayRead(StreamId.of(pattern));
         }
         return user == null
-                || user.seesAllWith(prefixOf(pattern))
-                || user.hasReadPatternWithin(prefixOf(pattern));
+                || user.mayReadAllWithPrefix(prefixOf(pattern))
+                || user.hasReadPatternUnder(prefixOf(pattern));
     }
 
     private static byte[] prefixOf(String pattern) {

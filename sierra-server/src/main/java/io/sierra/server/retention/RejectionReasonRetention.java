@@ -46,13 +46,13 @@ final class RejectionReasonRetention {
         Long sequence = parked.get(new Place(id, records.streamId().toString()));
         // Release 0.5.0 erased events without their reasons, which may still be stored.
         return sequence != null
-                && FirstEventReader.isIntact(node.reader(), id, sequence, watermark);
+                && FirstEventReader.hasUnerasedEvent(node.reader(), id, sequence, watermark);
     }
 
     private Map<Place, Long> readParked() throws IOException {
         Map<Place, Long> found = new HashMap<>();
         try {
-            for (var entry : new ParkedStreamFinder(node).firstSequences().entrySet()) {
+            for (var entry : new ParkedStreamFinder(node).firstNeededSequences().entrySet()) {
                 StreamId reasons =
                         RejectionReasonRecord.streamOf(StreamId.of(entry.getKey().stream()));
                 found.put(

@@ -61,7 +61,8 @@ final class RetainedSnapshotFinder {
 
     private boolean add(EventView event) {
         if (!event.isErased()) {
-            SnapshotStreamNaming.Header header = SnapshotStreamNaming.headerOf(metadataOf(event));
+            SnapshotStreamNaming.Header header =
+                    SnapshotStreamNaming.parseHeader(metadataOf(event));
             lastVersion = event.streamVersion();
             newestByKind.merge(
                     new String(event.storedName(), UTF_8)

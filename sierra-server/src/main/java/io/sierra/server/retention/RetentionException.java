@@ -18,7 +18,7 @@ public final class RetentionException extends Exception {
         this(ErrorReplies.of(failure));
     }
 
-    public String reply() {
+    public String errorReply() {
         return String.valueOf(getMessage());
     }
 }

@@ -82,7 +82,7 @@ public final class RetentionManager implements AutoCloseable {
     @FunctionalInterface
     public interface Wish {
         /** Returns the first stream version to keep. Called later, on a thread that may block. */
-        long firstToKeep() throws IOException;
+        long firstVersionToKeep() throws IOException;
     }
 
     /** Creates a service whose passes are scheduled by {@code clock}. */
@@ -165,7 +165,7 @@ public final class RetentionManager implements AutoCloseable {
     }
 
     /** Sets a retention policy, replacing any policy with the same pattern. */
-    public void set(RetentionPolicy rule, @Nullable String user)
+    public void setPolicy(RetentionPolicy rule, @Nullable String user)
             throws IOException, RetentionException {
         change(SystemStreamKind.Names.RULE_SET, rules -> rules.with(rule), user);
         LOG.info(
@@ -181,7 +181,7 @@ public final class RetentionManager implements AutoCloseable {
      * @throws RetentionException if no policy has the pattern, so that a typo does not silently
      *     leave events expiring
      */
-    public void remove(String pattern, @Nullable String user)
+    public void removePolicy(String pattern, @Nullable String user)
             throws IOException, RetentionException {
         if (policyStore.latest().rules().find(pattern) == null) {
             throw notFound(pattern);
@@ -223,7 +223,7 @@ public final class RetentionManager implements AutoCloseable {
      * Returns the policies for streams that a user may read, sorted by pattern. Timestamps come
      * only from readable streams, but {@link RetentionPolicyReport#gone} counts all streams.
      */
-    public List<RetentionPolicyReport> list(PolicyVisibility visibility)
+    public List<RetentionPolicyReport> listPolicies(PolicyVisibility visibility)
             throws IOException, RetentionException {
         RetentionState state = policyStore.latest().plus(tombstoneWriter.unsavedCounts());
         boolean isCurrent = state.rules().all().isEmpty() || awaitOnlinePartitions() == null;
@@ -234,21 +234,23 @@ public final class RetentionManager implements AutoCloseable {
                             ? OldestEventTimeEstimator.oldestMillis(
                                     node, state.rules(), rule, visibility)
                             : OptionalLong.empty();
-            if (oldest.isPresent() || visibility.seesPattern(rule.pattern())) {
+            if (oldest.isPresent() || visibility.mayViewPattern(rule.pattern())) {
                 reports.add(new RetentionPolicyReport(rule, state.expiredBy(rule), oldest));
             }
         }
         return reports;
     }
 
-    /** Returns what {@link #set} would delete from the visible streams. Changes nothing. */
+    /** Returns what {@link #setPolicy} would delete from the visible streams. Changes nothing. */
     public PolicyPreview previewSet(RetentionPolicy rule, PolicyVisibility visibility)
             throws IOException, RetentionException {
         PolicySet rules = policyStore.latest().rules();
         return currentDryRun(visibility).ofSetting(rules, rule);
     }
 
-    /** Returns what {@link #remove} would delete from the visible streams. Changes nothing. */
+    /**
+     * Returns what {@link #removePolicy} would delete from the visible streams. Changes nothing.
+     */
     public PolicyPreview previewRemove(String pattern, PolicyVisibility visibility)
             throws IOException, RetentionException {
         PolicySet rules = policyStore.latest().rules();
@@ -257,7 +259,7 @@ public final class RetentionManager implements AutoCloseable {
             throw notFound(pattern);
         }
         PolicyPreview preview = currentDryRun(visibility).ofRemoving(rules, rule);
-        if (preview.matched() == 0 && !visibility.seesPattern(pattern)) {
+        if (preview.matched() == 0 && !visibility.mayViewPattern(pattern)) {
             throw notFound(pattern); // as in the list, a hidden policy does not exist
         }
         return preview;
@@ -283,7 +285,7 @@ public final class RetentionManager implements AutoCloseable {
     /**
      * Returns what a policy would delete from the streams that a user may read. Changes nothing.
      */
-    public String lossBy(RetentionPolicy rule, PolicyVisibility visibility)
+    public String describeDeletionsBy(RetentionPolicy rule, PolicyVisibility visibility)
             throws IOException, RetentionException {
         if (!rule.keep().hasCount()) {
             return "no event would expire automatically";
@@ -317,13 +319,13 @@ public final class RetentionManager implements AutoCloseable {
         return isAllowed;
     }
 
-    /** Confirms that this node's clock is correct; see {@link ClockJumpDetector#confirm}. */
+    /** Confirms that this node's clock is correct; see {@link ClockJumpDetector#confirmClock}. */
     public void confirmTime(long operatorMillis, boolean wasWrong)
             throws IOException, RetentionException {
         SegmentAges ages = node.storeStatus().segmentAges();
         try {
             if (ages != null) {
-                ages.watch().confirm(operatorMillis, wasWrong);
+                ages.clockJumpDetector().confirmClock(operatorMillis, wasWrong);
             }
             DeadlineService deadlines = node.storeStatus().deadlineService();
             if (deadlines != null) {

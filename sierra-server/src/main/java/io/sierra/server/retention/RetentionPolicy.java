@@ -95,7 +95,7 @@ public record RetentionPolicy(String pattern, Keep keep, long count) {
 
     /** Returns the snapshot stream of the stream that this policy names, or null for a prefix. */
     @Nullable StreamId snapshots() {
-        return isPrefix() ? null : SnapshotStreamNaming.of(StreamId.of(pattern));
+        return isPrefix() ? null : SnapshotStreamNaming.snapshotStreamOf(StreamId.of(pattern));
     }
 
     /** The pattern without its {@code *}. */

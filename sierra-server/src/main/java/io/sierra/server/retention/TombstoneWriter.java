@@ -45,7 +45,7 @@ final class TombstoneWriter {
     record PreparedTombstone(@Nullable RetentionPolicy rule, long events, Command.Append append) {
         static PreparedTombstone of(@Nullable RetentionPolicy rule, NewTombstone trim) {
             return new PreparedTombstone(
-                    rule, trim.events(), new Command.Append(trim.partitionKey(), trim.event()));
+                    rule, trim.eventCount(), new Command.Append(trim.partitionKey(), trim.event()));
         }
     }
 
@@ -83,7 +83,7 @@ final class TombstoneWriter {
 
     private void append(List<PreparedTombstone> tombstones) throws RetentionException {
         List<AppendResult> results =
-                BlockingAppend.allTo(
+                BlockingAppend.appendAll(
                         node, tombstones.stream().map(PreparedTombstone::append).toList());
         Failure rejection = null;
         for (int i = 0; i < results.size(); i++) {

@@ -43,7 +43,7 @@ final class TrimPlanner {
         ParkedStreamFinder.Needed needed = parked.get();
         if (needed == null) {
             try {
-                needed = parkedStreams.needed();
+                needed = parkedStreams.neededStreams();
             } catch (GroupException e) {
                 throw new RetentionException("cannot read the consumer groups: " + e.getMessage());
             }
@@ -101,12 +101,12 @@ final class TrimPlanner {
     private long firstVersionNeededByGroups(RetentionPolicy rule, StreamIdWithPartitionKey stream)
             throws IOException {
         if (rule.keep() == RetentionPolicy.Keep.ASKED) {
-            return workers.unacknowledgedOrAll(stream.id(), stream.key()).first();
+            return workers.trimLimitsOrKeepAll(stream.id(), stream.key()).first();
         }
         // This node is the leader, so a local read shows whether groups exist.
-        return StreamGroupManager.hasLog(
+        return StreamGroupManager.hasRequestLog(
                         stream.id(), stream.key(), node.reader(), watermarkOf(stream))
-                ? workers.unacknowledgedOrAll(stream.id(), stream.key()).firstPending()
+                ? workers.trimLimitsOrKeepAll(stream.id(), stream.key()).firstPending()
                 : Long.MAX_VALUE;
     }
 
@@ -120,7 +120,7 @@ final class TrimPlanner {
             return null;
         }
         NewTombstone trim =
-                ExpiryTombstoneFactory.trim(
+                ExpiryTombstoneFactory.createTrim(
                         node.reader(),
                         partitionOf(stream),
                         stream.id(),
@@ -129,18 +129,18 @@ final class TrimPlanner {
                         version,
                         /* id= */ null,
                         /* user= */ null);
-        return trim == null || trim.events() < minEvents
+        return trim == null || trim.eventCount() < minEvents
                 ? null
                 : TombstoneWriter.PreparedTombstone.of(
                         rule,
                         rule != null && rule.keep() == RetentionPolicy.Keep.DAYS
-                                ? trim.byAge()
+                                ? trim.withAgeRetentionFlag()
                                 : trim);
     }
 
     /** Returns the sequence of the stream's oldest event, or {@link Long#MAX_VALUE} if none. */
     long firstSequence(StreamIdWithPartitionKey stream) throws IOException {
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                         node.reader(),
                         stream.id(),
                         stream.key(),
@@ -157,7 +157,7 @@ final class TrimPlanner {
         while (low < high) {
             long middle = (low + high) >>> 1;
             long found =
-                    FirstEventReader.inStream(
+                    FirstEventReader.readFromStream(
                                     node.reader(),
                                     stream.id(),
                                     stream.key(),

@@ -37,7 +37,7 @@ public record CommandSpec(
         List<CommandSpec> subcommands) {
 
     /** Returns true if {@code count} elements, including the name, satisfy the arity. */
-    public boolean acceptsCount(int count) {
+    public boolean hasValidArity(int count) {
         return arity >= 0 ? count == arity : count >= -arity;
     }
 
@@ -55,13 +55,14 @@ public record CommandSpec(
     }
 
     /** Returns this command followed by its subcommands, named {@code command|name}. */
-    public List<CommandSpec> withSubcommands() {
-        return Stream.concat(Stream.of(this), subcommands.stream().map(sub -> sub.below(this)))
+    public List<CommandSpec> selfAndSubcommands() {
+        return Stream.concat(
+                        Stream.of(this), subcommands.stream().map(sub -> sub.asSubcommandOf(this)))
                 .toList();
     }
 
     /** Returns this subcommand named {@code parent|name}, with its parent's flags and group. */
-    public CommandSpec below(CommandSpec parent) {
+    public CommandSpec asSubcommandOf(CommandSpec parent) {
         return new CommandSpec(
                 parent.name + '|' + name,
                 implementation,

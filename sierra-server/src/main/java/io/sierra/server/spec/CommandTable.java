@@ -64,7 +64,7 @@ public final class CommandTable {
     }
 
     /** Returns the server version that added a command, or a subcommand's parent command. */
-    public String since(CommandSpec command) {
+    public String sinceVersion(CommandSpec command) {
         return releases.getOrDefault(command.name().split("\\|", 2)[0], FIRST_RELEASE);
     }
 
@@ -86,7 +86,7 @@ public final class CommandTable {
     private static @Nullable CommandSpec findSubcommand(CommandSpec parent, String name) {
         for (CommandSpec subcommand : parent.subcommands()) {
             if (subcommand.name().equals(name)) {
-                return subcommand.below(parent);
+                return subcommand.asSubcommandOf(parent);
             }
         }
         return null;

@@ -13,8 +13,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.feed.RespFeedEventEncoder;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.EventReplyFormat;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
@@ -145,15 +145,16 @@ final class CompletenessGuardTest {
                             new PageLimit(2, 1 << 20),
                             session,
                             new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
-            merger.guardWith(new CompletenessGuard(reader, required, session));
+            merger.setCompletenessGuard(new CompletenessGuard(reader, required, session));
             FeedPage page =
                     merger.merge(token, new long[] {reader.watermark(0)}, PrefetchedPage.NONE);
             page.events().forEach(event -> result.add(Long.toString(event.sequence())));
             try {
-                merger.failAtGap();
-            } catch (RefusedException e) {
+                merger.throwIfStoppedAtGap();
+            } catch (CommandRejectedException e) {
                 result.add(
-                        e.text().replaceAll("EXPIRED events of | (have expired|were lost).*", ""));
+                        e.errorReply()
+                                .replaceAll("EXPIRED events of | (have expired|were lost).*", ""));
                 break;
             }
             token = page.token();
@@ -183,8 +184,9 @@ final class CompletenessGuardTest {
 
     private void expire(String prefix, String except) {
         long end = fixture.store.engine().reader().watermark(0);
-        NewEvent tombstone = ExpiryTombstoneFactory.prefix(0, prefix, List.of(except), 0, end);
-        assertThat(fixture.store.append(Tombstone.keyOf(0), List.of(tombstone)))
+        NewEvent tombstone =
+                ExpiryTombstoneFactory.createPrefixExpiry(0, prefix, List.of(except), 0, end);
+        assertThat(fixture.store.append(Tombstone.partitionKeyOf(0), List.of(tombstone)))
                 .isInstanceOf(AppendResult.Appended.class);
         fixture.settle();
     }

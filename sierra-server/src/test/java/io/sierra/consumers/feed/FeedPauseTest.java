@@ -130,7 +130,8 @@ final class FeedPauseTest {
                             keepsSession ? session : new FeedReadCache(),
                             new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
             FeedPage page =
-                    ReaderPoolGuard.call(() -> merger.merge(start, ends, PrefetchedPage.NONE));
+                    ReaderPoolGuard.callWithoutColdStorage(
+                            () -> merger.merge(start, ends, PrefetchedPage.NONE));
             token = page.token();
             assertThat(token.next()).isNotEqualTo(start.next());
             checkTokenAndFlag(start, page);
@@ -193,8 +194,9 @@ final class FeedPauseTest {
         for (int id = 0; id < PARTITIONS; id++) {
             long end = fixture.store.engine().reader().watermark(id);
             if (end > 0) {
-                NewEvent tombstone = ExpiryTombstoneFactory.prefix(id, "old-", List.of(), 0, end);
-                assertThat(fixture.store.append(Tombstone.keyOf(id), List.of(tombstone)))
+                NewEvent tombstone =
+                        ExpiryTombstoneFactory.createPrefixExpiry(id, "old-", List.of(), 0, end);
+                assertThat(fixture.store.append(Tombstone.partitionKeyOf(id), List.of(tombstone)))
                         .isInstanceOf(AppendResult.Appended.class);
             }
         }

@@ -132,13 +132,13 @@ final class IndexedFeedTest {
             assertThat(textsOf(actual)).isEqualTo(textsOf(expected));
             assertThat(actual.isCaughtUp()).isEqualTo(expected.isCaughtUp());
             checkTokenAndFlag(store, token, actual);
-            if (filter.query().isAll()) {
+            if (filter.query().matchesAll()) {
                 assertThat(actual.token().encode()).isEqualTo(expected.token().encode());
             }
 
             token = actual.token();
             isCaughtUp = actual.isCaughtUp();
-            prepared = Objects.requireNonNullElse(merger.remainder(), PrefetchedPage.NONE);
+            prepared = Objects.requireNonNullElse(merger.cursorsForNextPage(), PrefetchedPage.NONE);
             long requestReads = indexedReads;
             prepared.readAhead();
             indexedReads = requestReads;
@@ -167,8 +167,9 @@ final class IndexedFeedTest {
                                 token.next()[id] + 2,
                                 fixture.store.engine().reader().watermark(id));
                 NewEvent expiry =
-                        ExpiryTombstoneFactory.prefix(id, next[0].toString(), List.of(), 0, end);
-                assertThat(fixture.store.append(Tombstone.keyOf(id), List.of(expiry)))
+                        ExpiryTombstoneFactory.createPrefixExpiry(
+                                id, next[0].toString(), List.of(), 0, end);
+                assertThat(fixture.store.append(Tombstone.partitionKeyOf(id), List.of(expiry)))
                         .isInstanceOf(AppendResult.Appended.class);
             }
             case 4 -> fixture.compact();
@@ -240,7 +241,7 @@ final class IndexedFeedTest {
                             .mapToLong(event -> Objects.requireNonNull(event.encoded()).length)
                             .sum();
             token = page.token();
-            prepared = merger.remainder();
+            prepared = merger.cursorsForNextPage();
         }
         return bytes;
     }
@@ -410,8 +411,9 @@ final class IndexedFeedTest {
     private void expireOrders(SteppedStore fixture) throws IOException {
         for (int id = 0; id < PARTITIONS; id++) {
             long end = random.nextLong(1, fixture.store.engine().reader().watermark(id) + 1);
-            NewEvent tombstone = ExpiryTombstoneFactory.prefix(id, "order-", List.of(), 0, end);
-            assertThat(fixture.store.append(Tombstone.keyOf(id), List.of(tombstone)))
+            NewEvent tombstone =
+                    ExpiryTombstoneFactory.createPrefixExpiry(id, "order-", List.of(), 0, end);
+            assertThat(fixture.store.append(Tombstone.partitionKeyOf(id), List.of(tombstone)))
                     .isInstanceOf(AppendResult.Appended.class);
         }
         fixture.compact();

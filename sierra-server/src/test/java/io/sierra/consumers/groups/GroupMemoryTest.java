@@ -44,7 +44,7 @@ final class GroupMemoryTest {
                 RespClient client = server.connect()) {
             server.appendUnchecked(
                     "$group-large",
-                    GroupManager.streamOf("large").defaultPartitionKey(),
+                    GroupManager.stateStreamOf("large").defaultPartitionKey(),
                     SystemStreamWriteGuard.GROUP_CHANGED,
                     "[" + "{},".repeat(400_000) + "{}]");
             client.call("HELLO", "3");

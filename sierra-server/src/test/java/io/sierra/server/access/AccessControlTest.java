@@ -87,18 +87,18 @@ final class AccessControlTest {
     void userChange_isVisibleOnAllNodesAndAfterRestart() throws Exception {
         try (AccessControl one = open(AccessControlOptions.OPEN);
                 AccessControl other = open(AccessControlOptions.OPEN)) {
-            one.change("alice", rules("on", "~order-*", "+@read"));
-            one.change("bob", rules("on"));
+            one.setUser("alice", rules("on", "~order-*", "+@read"));
+            one.setUser("bob", rules("on"));
             await(() -> names(other).equals(List.of("alice", "bob", "default")));
 
-            other.change("alice", rules("+eappend"));
-            assertThat(other.delete("bob")).isTrue();
-            assertThat(other.delete("bob")).isFalse();
+            other.setUser("alice", rules("+eappend"));
+            assertThat(other.deleteUser("bob")).isTrue();
+            assertThat(other.deleteUser("bob")).isFalse();
             await(() -> names(one).equals(List.of("alice", "default")));
-            one.change("alice", rules("~cart-*"));
+            one.setUser("alice", rules("~cart-*"));
         }
         try (AccessControl later = open(AccessControlOptions.OPEN)) {
-            assertThat(Objects.requireNonNull(later.accounts().find("alice")).user().line())
+            assertThat(Objects.requireNonNull(later.accounts().find("alice")).user().toAclLine())
                     .isEqualTo("user alice on ~order-* ~cart-* &* -@all +@read +eappend");
         }
     }
@@ -106,13 +106,15 @@ final class AccessControlTest {
     @Test
     void change_defaultUser_keepsConfiguredPassword() throws Exception {
         try (AccessControl access = open(new AccessControlOptions("secret", null, null, false))) {
-            assertThat(access.accounts().everybody().user().isOpen()).isFalse();
-            access.change("default", rules("-@admin"));
-            assertThat(access.accounts().everybody().user().mayRun("acl|setuser")).isFalse();
+            assertThat(access.accounts().defaultAccount().user().allowsPasswordlessLogin())
+                    .isFalse();
+            access.setUser("default", rules("-@admin"));
+            assertThat(access.accounts().defaultAccount().user().mayRun("acl|setuser")).isFalse();
             assertThatExceptionOfType(AclRuleException.class)
-                    .isThrownBy(() -> access.change("default", rules(">other")))
+                    .isThrownBy(() -> access.setUser("default", rules(">other")))
                     .withMessageContaining("access.password");
-            assertThat(access.accounts().everybody().user().isOpen()).isFalse();
+            assertThat(access.accounts().defaultAccount().user().allowsPasswordlessLogin())
+                    .isFalse();
         }
     }
 
@@ -123,13 +125,13 @@ final class AccessControlTest {
         AccessControlOptions options = new AccessControlOptions(null, null, copy, false);
         AtomicBoolean answers = new AtomicBoolean();
         try (AccessControl first = open(AccessControlOptions.OPEN)) {
-            first.change("alice", rules("on"));
+            first.setUser("alice", rules("on"));
         }
         node.follow((receiver, partition) -> {
             if (answers.get()) {
-                receiver.found(node.reader().watermark(partition), null);
+                receiver.onResult(node.reader().watermark(partition), null);
             } else {
-                receiver.found(0, new Failure.NoLeader(partition));
+                receiver.onResult(0, new Failure.NoLeader(partition));
             }
         });
         try (AccessControl access = open(options)) {
@@ -141,7 +143,7 @@ final class AccessControlTest {
         assertThat(copy).content().contains("user alice on ");
         answers.set(false);
         try (AccessControl withCopy = open(options)) {
-            assertThat(withCopy.areUsersKnown()).isTrue();
+            assertThat(withCopy.areUsersLoaded()).isTrue();
             assertThat(names(withCopy)).containsExactly("alice", "default");
         }
     }
@@ -152,20 +154,20 @@ final class AccessControlTest {
                 new AccessControlOptions(null, null, directory.resolve("users.acl"), false);
         AtomicBoolean answers = new AtomicBoolean();
         try (AccessControl other = open(AccessControlOptions.OPEN)) {
-            other.change("alice", rules("on"));
+            other.setUser("alice", rules("on"));
             open(options).close();
-            assertThat(other.delete("alice")).isTrue();
-            other.change("bob", rules("on"));
+            assertThat(other.deleteUser("alice")).isTrue();
+            other.setUser("bob", rules("on"));
             node.follow((receiver, partition) ->
-                    receiver.found(
+                    receiver.onResult(
                             node.reader().watermark(partition),
                             answers.get() ? null : new Failure.NoLeader(partition)));
             try (AccessControl late = open(options)) {
-                assertThat(late.areUsersKnown()).isTrue();
+                assertThat(late.areUsersLoaded()).isTrue();
                 assertThat(names(late)).containsExactly("alice", "default");
                 answers.set(true);
                 await(() -> names(late).equals(List.of("bob", "default")));
-                other.change("carol", rules("on"));
+                other.setUser("carol", rules("on"));
                 await(() -> names(late).equals(List.of("bob", "carol", "default")));
             }
         }
@@ -179,7 +181,7 @@ final class AccessControlTest {
         open(new AccessControlOptions("secret", null, null, false)).close();
         AtomicBoolean answers = new AtomicBoolean();
         node.follow((receiver, partition) ->
-                receiver.found(
+                receiver.onResult(
                         node.reader().watermark(partition),
                         answers.get() ? null : new Failure.NoLeader(partition)));
         node.join().userListTracker =
@@ -192,11 +194,11 @@ final class AccessControlTest {
                         () -> 0);
 
         try (AccessControl late = open(options)) {
-            assertThat(late.isConfirmationPending()).isTrue();
+            assertThat(late.isUserConfirmationPending()).isTrue();
             answers.set(true);
-            await(() -> !late.isConfirmationPending());
+            await(() -> !late.isUserConfirmationPending());
 
-            assertThat(late.accounts().everybody().user().isOpen()).isFalse();
+            assertThat(late.accounts().defaultAccount().user().allowsPasswordlessLogin()).isFalse();
         }
     }
 
@@ -205,9 +207,9 @@ final class AccessControlTest {
         Path file = directory.resolve("users.acl");
         Files.writeString(file, "user alice on nopass ~a +@read\n");
         try (AccessControl access = open(new AccessControlOptions(null, file, null, false))) {
-            access.change("bob", rules("on", "+get"));
+            access.setUser("bob", rules("on", "+get"));
             assertThat(file).content().doesNotContain("bob");
-            access.save();
+            access.saveUsersFile();
             assertThat(file)
                     .content()
                     .isEqualTo(
@@ -219,12 +221,12 @@ final class AccessControlTest {
 
             Files.writeString(file, "user default on maybe\n");
             assertThatExceptionOfType(AclRuleException.class)
-                    .isThrownBy(access::load)
+                    .isThrownBy(access::loadUsersFile)
                     .withMessageContaining("users.acl: line 1: ");
             assertThat(names(access)).containsExactly("alice", "bob", "default");
 
             Files.writeString(file, "");
-            access.load();
+            access.loadUsersFile();
             assertThat(names(access)).containsExactly("default");
         }
     }

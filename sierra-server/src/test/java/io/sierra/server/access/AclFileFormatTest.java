@@ -40,7 +40,7 @@ final class AclFileFormatTest {
                                 .formatted(HASH));
 
         assertThat(users.keySet()).containsExactly("default", "alice");
-        assertThat(users.get("default")).returns(false, User::isOpen);
+        assertThat(users.get("default")).returns(false, User::allowsPasswordlessLogin);
         User alice = Objects.requireNonNull(users.get("alice"));
         assertThat(alice.passwords())
                 .singleElement()
@@ -48,8 +48,8 @@ final class AclFileFormatTest {
         assertThat(alice.passwords())
                 .singleElement()
                 .matches(hash -> !hash.matches(bytes("Secret")));
-        assertThat(alice.mayHear(bytes("sierra:all"))).isFalse();
-        assertThat(alice.line())
+        assertThat(alice.maySubscribeToChannel(bytes("sierra:all"))).isFalse();
+        assertThat(alice.toAclLine())
                 .isEqualTo("user alice on #" + HASH + " ~order-* resetchannels -@all +@read");
     }
 
@@ -77,7 +77,7 @@ final class AclFileFormatTest {
             throws Exception {
         User user = user(rules);
 
-        assertThat(text).endsWith(user.commandText());
+        assertThat(text).endsWith(user.commandAclRules());
         for (String command : List.of(allowed.split(" ", -1))) {
             assertThat(command.isEmpty() || user.mayRun(command)).as(command).isTrue();
         }
@@ -95,8 +95,8 @@ final class AclFileFormatTest {
         "+client|list, client|kill",
         "+@all -eappend, eappend"
     })
-    void commandNotGrantedByRules_isDenied(String rules, String refused) throws Exception {
-        assertThat(user(rules).mayRun(refused)).isFalse();
+    void commandNotGrantedByRules_isDenied(String rules, String rejected) throws Exception {
+        assertThat(user(rules).mayRun(rejected)).isFalse();
     }
 
     @Test
@@ -112,7 +112,7 @@ final class AclFileFormatTest {
     }
 
     private static List<String> seenBy(User user, String... streams) {
-        return Stream.of(streams).filter(name -> user.sees(StreamId.of(name))).toList();
+        return Stream.of(streams).filter(name -> user.mayRead(StreamId.of(name))).toList();
     }
 
     /** {@code $users} holds all password hashes, and an append to it changes permissions. */
@@ -133,8 +133,9 @@ final class AclFileFormatTest {
                         + " -@all"
             })
     void formattedUser_roundTrips(String rules) throws Exception {
-        assertThat(user(rules).line()).isEqualTo("user alice " + rules);
-        assertThat(lines.parseLine(user(rules).line()).line()).isEqualTo("user alice " + rules);
+        assertThat(user(rules).toAclLine()).isEqualTo("user alice " + rules);
+        assertThat(lines.parseLine(user(rules).toAclLine()).toAclLine())
+                .isEqualTo("user alice " + rules);
     }
 
     @ParameterizedTest

@@ -34,7 +34,7 @@ final class LoginRateLimiterTest {
             assertThat(limiter.begin("mallory")).isNotNegative();
         }
         for (int i = 0; i < 5; i++) {
-            assertThat(limiter.begin("mallory")).isEqualTo(LoginRateLimiter.REFUSED);
+            assertThat(limiter.begin("mallory")).isEqualTo(LoginRateLimiter.REJECTED);
         }
         now.addAndGet(SECOND);
         assertThat(limiter.begin("mallory")).isNotNegative();

@@ -52,9 +52,9 @@ final class PasswordVerifierTest {
     void check_repeatedWrongPassword_countsAsOneAttempt() throws Exception {
         for (String name : List.of("größe", "客户")) {
             setPassword(name, "new");
-            assertThat(logIn(name, "old")).isEqualTo(new Outcome.Refused());
+            assertThat(logIn(name, "old")).isEqualTo(new Outcome.Rejected());
             for (int i = 0; i < 100; i++) {
-                assertThat(attempt(name, "old")).isCompletedWithValue(new Outcome.Refused());
+                assertThat(attempt(name, "old")).isCompletedWithValue(new Outcome.Rejected());
             }
             assertThat(logIn(name, "new")).isInstanceOf(Outcome.LoggedIn.class);
         }
@@ -62,12 +62,12 @@ final class PasswordVerifierTest {
 
     @Test
     void check_afterPasswordChange_acceptsPreviouslyRejectedPassword() throws Exception {
-        assertThat(logIn("alice", "later")).isEqualTo(new Outcome.Refused());
+        assertThat(logIn("alice", "later")).isEqualTo(new Outcome.Rejected());
         setPassword("alice", "first");
-        assertThat(logIn("alice", "later")).isEqualTo(new Outcome.Refused());
+        assertThat(logIn("alice", "later")).isEqualTo(new Outcome.Rejected());
         setPassword("alice", "later");
 
         assertThat(logIn("alice", "later")).isInstanceOf(Outcome.LoggedIn.class);
-        assertThat(logIn("alice", "first")).isEqualTo(new Outcome.Refused());
+        assertThat(logIn("alice", "first")).isEqualTo(new Outcome.Rejected());
     }
 }

@@ -24,7 +24,7 @@ final class ProtectedModeTest {
 
     @Test
     void denialInAContainer_endsWithTheCommandOfTheManual() throws IOException {
-        String denial = IN_CONTAINER.denial();
+        String denial = IN_CONTAINER.denialMessage();
 
         assertThat(Files.readAllLines(Path.of("../docker/README.md")))
                 .contains(denial.substring(denial.indexOf("docker run")));

@@ -53,7 +53,7 @@ final class TrimPermissionWarningTest {
                         /* readsLocally= */ false,
                         CommandTable.load(),
                         new StateMemoryBudget(Long.MAX_VALUE))) {
-            assertThat(access.areUsersKnown()).isTrue();
+            assertThat(access.areUsersLoaded()).isTrue();
         }
         assertThat(log.list)
                 .extracting(event -> event.getFormattedMessage().split(";", 2)[0])
@@ -82,7 +82,7 @@ final class TrimPermissionWarningTest {
                         new StateMemoryBudget(Long.MAX_VALUE))) {
             for (String user : USERS) {
                 String[] words = user.split(" ", -1);
-                access.change(
+                access.setUser(
                         words[0], Stream.of(words).skip(1).map(w -> w.getBytes(UTF_8)).toList());
             }
         }

@@ -50,7 +50,7 @@ final class AdminListenerTest {
                         node,
                         server::status,
                         List::of,
-                        server::takeOver);
+                        server::adoptConnection);
     }
 
     @AfterEach
@@ -91,7 +91,12 @@ final class AdminListenerTest {
             }
             admin =
                     AdminListener.start(
-                            address, Set.of(), node, server::status, List::of, server::takeOver);
+                            address,
+                            Set.of(),
+                            node,
+                            server::status,
+                            List::of,
+                            server::adoptConnection);
         }
     }
 
@@ -186,7 +191,12 @@ final class AdminListenerTest {
             InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
             try (AdminListener _ =
                     AdminListener.start(
-                            any, Set.of(), follower, server::status, List::of, server::takeOver)) {
+                            any,
+                            Set.of(),
+                            follower,
+                            server::status,
+                            List::of,
+                            server::adoptConnection)) {
                 RealCluster.await(
                         "all leaders are asked",
                         () -> asked.size() == follower.partitioning().partitionCount());
@@ -299,7 +309,7 @@ final class AdminListenerTest {
                                 node,
                                 server::status,
                                 List::of,
-                                server::takeOver));
+                                server::adoptConnection));
     }
 
     @Test
@@ -318,7 +328,7 @@ final class AdminListenerTest {
                             return server.status();
                         },
                         List::of,
-                        server::takeOver);
+                        server::adoptConnection);
         try (Socket socket = new Socket()) {
             socket.connect(admin.localAddress());
             socket.setSoTimeout(60_000);

@@ -61,7 +61,7 @@ final class ConsoleCoverageTest {
         StoreOptions store = StoreOptions.defaults().withSegmentSizeBytes(1 << 20);
         LocalNode node = LocalNode.open(NodeOptions.in(directory).withStore(store));
         server = new ConsoleServer(node, AccessControlOptions.OPEN);
-        new BackupTimestampFiles(directory).record(Instant.now());
+        new BackupTimestampFiles(directory).recordSuccess(Instant.now());
         client = server.client();
         client.call("HELLO", "3");
     }

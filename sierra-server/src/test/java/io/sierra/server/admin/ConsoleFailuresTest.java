@@ -160,8 +160,8 @@ final class ConsoleFailuresTest {
                 Set.of(),
                 node,
                 server::status,
-                new StreamGroupLister(node, server.streamGroups())::nearby,
-                server::takeOver);
+                new StreamGroupLister(node, server.streamGroups())::listLocal,
+                server::adoptConnection);
     }
 
     private static String pageOf(AdminListener admin) {

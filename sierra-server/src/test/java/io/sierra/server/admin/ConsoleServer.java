@@ -41,8 +41,8 @@ final class ConsoleServer implements AutoCloseable {
                         Set.of(),
                         node,
                         server::status,
-                        new StreamGroupLister(node, server.streamGroups())::nearby,
-                        server::takeOver);
+                        new StreamGroupLister(node, server.streamGroups())::listLocal,
+                        server::adoptConnection);
     }
 
     String page() {

@@ -799,7 +799,7 @@ final class ConsoleTest {
             cluster.lags = List.of(0L, 1234L, 0L);
             node.join(cluster.status());
             ServerFacts facts =
-                    ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio");
+                    ServerFacts.create(() -> 9090, /* requiresTls= */ false, 100, "nio");
             info =
                     new InfoReplyBuilder(
                                     facts,
@@ -809,7 +809,7 @@ final class ConsoleTest {
                                             new StateMemoryBudget(/* memoryBytes= */ 0),
                                             /* subscriptions= */ () -> 0),
                                     node)
-                            .text(List.of("all"));
+                            .build(List.of("all"));
         }
         browser.open(server.page() + "#/health");
         browser.await(".notes", "The store has no backup.");

@@ -15,7 +15,7 @@ final class FeedConsumerMetricsTest {
                 new FeedConsumerRegistry(new StateMemoryBudget(Long.MAX_VALUE));
         FeedConsumerStatus.Origin origin = new FeedConsumerStatus.Origin(1, "", "default");
         for (int i = 0; i <= FeedConsumerMetrics.MAX_POLLERS; i++) {
-            registry.named()
+            registry.namedConsumers()
                     .update(
                             new FeedConsumerStatus(
                                     "p" + i,

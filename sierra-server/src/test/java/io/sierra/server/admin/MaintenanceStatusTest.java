@@ -70,7 +70,7 @@ final class MaintenanceStatusTest {
 
     /** Creates an old backup, two pending erasures, a timed-out member and a stalled member. */
     private void createProblems() throws Exception {
-        new BackupTimestampFiles(directory).record(backup);
+        new BackupTimestampFiles(directory).recordSuccess(backup);
         for (String stream : new String[] {"a", "b"}) {
             client.call("EAPPEND", stream, "E", "PAYLOAD", "secret");
             assertThat(client.call("EERASE", stream, "-", "+")).doesNotStartWith("-");

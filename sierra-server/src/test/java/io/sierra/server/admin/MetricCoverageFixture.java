@@ -65,11 +65,11 @@ public final class MetricCoverageFixture {
                         1,
                         new StateMemoryBudget(1 << 20),
                         /* subscriptions= */ () -> 0);
-        metrics.loop(0).onFinished(0, 1, /* failed= */ true);
+        metrics.eventLoopMetrics(0).onCommandFinished(0, 1, /* failed= */ true);
         metrics.onError("ERR x");
         FeedConsumerStatus.Origin origin = new FeedConsumerStatus.Origin(1, "", "default");
         FeedConsumerRegistry pollers = new FeedConsumerRegistry(metrics.stateBudget());
-        pollers.named()
+        pollers.namedConsumers()
                 .update(
                         new FeedConsumerStatus(
                                 "p",
@@ -89,8 +89,8 @@ public final class MetricCoverageFixture {
             member.reportScrub(new ScrubStatus("waiting", 0, 0, 1, 1_000, 0, ""));
             appendTroubledGroup(real);
             BackupTimestampFiles backups = new BackupTimestampFiles(directory.resolve("store"));
-            backups.record(BackupKind.DIR, Instant.now());
-            backups.retire(BackupKind.ADDRESS, Instant.now());
+            backups.recordSuccess(BackupKind.DIR, Instant.now());
+            backups.markRetired(BackupKind.ADDRESS, Instant.now());
             return pageOf(member, frontEnd) + pageOf(real, frontEnd);
         }
     }
@@ -115,7 +115,7 @@ public final class MetricCoverageFixture {
                                 new GroupPartitionState(0, /* owner= */ null)),
                         new MemberTimeout("b", 1),
                         /* maxDeliveries= */ 0);
-        StreamId stream = GroupManager.streamOf("g");
+        StreamId stream = GroupManager.stateStreamOf("g");
         NewEvent event =
                 new NewEvent(
                         stream,
@@ -125,7 +125,7 @@ public final class MetricCoverageFixture {
                         NewEvent.NOW,
                         GroupStateCodec.write(group),
                         /* metadata= */ new byte[0]);
-        BlockingAppend.to(node, new Command.Append(stream.defaultPartitionKey(), event));
+        BlockingAppend.append(node, new Command.Append(stream.defaultPartitionKey(), event));
     }
 
     private static String pageOf(Node node, ClientListenerStatus frontEnd) throws IOException {

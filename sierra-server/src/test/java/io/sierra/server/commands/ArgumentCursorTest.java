@@ -1,13 +1,13 @@
 package io.sierra.server.commands;
 
-import static io.sierra.server.commands.Requests.refusal;
+import static io.sierra.server.commands.Requests.rejection;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.server.commands.push.ChannelName;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,10 +27,11 @@ final class ArgumentCursorTest {
     @Test
     void tag_parsesToThePartitionKeyOfItsStreams() {
         assertThat(Requests.words("EMAPPEND {order-1}").takePartitionKey()).hasToString(KEY);
-        assertThat(Requests.words("EAPPEND {order-1}").takeOptionalKey()).hasToString(KEY);
+        assertThat(Requests.words("EAPPEND {order-1}").takePartitionKeyOptionValue())
+                .hasToString(KEY);
         assertThat(Requests.words("EPSEQ {order-1}").takePartition())
                 .isEqualTo(Requests.words("EPSEQ " + KEY).takePartition());
-        assertThat(HashTagParser.replaceIn("1, {order-1},x{a},{$".getBytes(UTF_8)))
+        assertThat(HashTagParser.replaceTagsWithKeys("1, {order-1},x{a},{$".getBytes(UTF_8)))
                 .asString(UTF_8)
                 .isEqualTo("1," + KEY + ",x{a},{$");
     }
@@ -43,7 +44,7 @@ final class ArgumentCursorTest {
     @ParameterizedTest
     @ValueSource(strings = {"order-1", "{}", "{a", "{a}:b", "x{a}", "{a}{b}"})
     void malformedTag_isRejectedAsPartitionKey(String word) {
-        assertThat(refusal("EMAPPEND " + word + " s E"))
+        assertThat(rejection("EMAPPEND " + word + " s E"))
                 .isEqualTo(
                         "invalid partition key: expected a UUID"
                                 + Requests.ABOUT_KEYS
@@ -61,10 +62,13 @@ final class ArgumentCursorTest {
                 "EPSUB 1,{a}"
             })
     void tag_inAStoreWithoutTagSupport_isRejected(String line) {
-        assertThat(refusal(words(line, PartitionKeyRule.NAME)))
+        assertThat(rejection(words(line, PartitionKeyRule.NAME)))
                 .endsWith("created without tag support");
         ArgumentCursor early = words(line, PartitionKeyRule.UNKNOWN);
-        assertThat(catchThrowableOfType(RefusedException.class, () -> Requests.parse(early)).text())
+        assertThat(
+                        catchThrowableOfType(
+                                        CommandRejectedException.class, () -> Requests.parse(early))
+                                .errorReply())
                 .startsWith("TRYAGAIN ");
     }
 
@@ -79,25 +83,25 @@ final class ArgumentCursorTest {
                                 channel.replace("<key>", KEY).getBytes(UTF_8),
                                 PartitionKeyRule.TAG));
         assertThat(ChannelName.parse(withTag, PartitionKeyRule.NAME))
-                .isInstanceOf(ChannelName.Refused.class);
+                .isInstanceOf(ChannelName.Rejected.class);
     }
 
     @Test
     void misspeltOption_followedByATag_isRejectedWithAHint() {
-        assertThat(refusal("EMAPPEND {a} s E PARTITON_KEY {a}"))
+        assertThat(rejection("EMAPPEND {a} s E PARTITON_KEY {a}"))
                 .startsWith("did you mean PARTITION_KEY");
-        assertThat(refusal("ESUB s PARTITON_KEY {a}")).startsWith("did you mean PARTITION_KEY");
+        assertThat(rejection("ESUB s PARTITON_KEY {a}")).startsWith("did you mean PARTITION_KEY");
     }
 
     @Test
     void invalidValue_errorQuotesItAndShowsTheExpectedFormat() {
-        assertThat(refusal("EAPPEND s E EVENT_ID req-1"))
+        assertThat(rejection("EAPPEND s E EVENT_ID req-1"))
                 .isEqualTo(
                         "unexpected string: expected UUID after EVENT_ID"
                                 + Requests.ABOUT_UUIDS
                                 + ", but got 'req-1'");
-        assertThat(refusal("EGET a\r\nb")).endsWith(", but got 'a  b'");
-        assertThat(refusal("EGET " + "客".repeat(100)))
+        assertThat(rejection("EGET a\r\nb")).endsWith(", but got 'a  b'");
+        assertThat(rejection("EGET " + "客".repeat(100)))
                 .endsWith(", but got '" + "客".repeat(21) + "...'");
     }
 }

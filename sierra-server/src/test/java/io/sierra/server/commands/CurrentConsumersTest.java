@@ -51,14 +51,14 @@ class CurrentConsumersTest extends AbstractServerTest<TestServer> {
 
     private void delayLeaders() {
         server.node.follow((receiver, _) -> {
-            var _ = answers.thenRun(() -> receiver.found(0, null));
+            var _ = answers.thenRun(() -> receiver.onResult(0, null));
             requests.release();
         });
     }
 
     private void loseQuorumOf(IntPredicate isLost) {
         server.node.follow((ReadIndexCallback receiver, int id) ->
-                receiver.found(0, isLost.test(id) ? new Failure.NoLeader(id) : null));
+                receiver.onResult(0, isLost.test(id) ? new Failure.NoLeader(id) : null));
     }
 
     private void joinHealthyCluster() {
@@ -190,7 +190,7 @@ class CurrentConsumersTest extends AbstractServerTest<TestServer> {
                     () -> other.call("INFO", "clients").contains("blocked_clients:1"),
                     true);
         }
-        server.node.isCutOff = true;
+        server.node.isIsolated = true;
 
         assertThat(client.readFrame()).startsWith("-TRYAGAIN").contains(NO_MAJORITY);
     }
@@ -207,7 +207,7 @@ class CurrentConsumersTest extends AbstractServerTest<TestServer> {
         append("Old");
         call("XGROUP CREATE user-123 g 0");
         joinHealthyCluster();
-        server.node.isCutOff = true;
+        server.node.isIsolated = true;
 
         assertThat(call(command)).startsWith("-TRYAGAIN").contains(NO_MAJORITY);
 
@@ -249,7 +249,7 @@ class CurrentConsumersTest extends AbstractServerTest<TestServer> {
     void startedNode_failsAConsumerOnceItIsCutOff(String command) throws Exception {
         sendToStartedNode(command);
 
-        server.node.isCutOff = true;
+        server.node.isIsolated = true;
         server.node.firstContact.complete(null);
 
         assertThat(client.readFrame()).startsWith("-TRYAGAIN").contains(NO_MAJORITY);
@@ -271,7 +271,7 @@ class CurrentConsumersTest extends AbstractServerTest<TestServer> {
     void cutOff_endsASubscriptionButNotItsConnection(String command) throws Exception {
         joinHealthyCluster();
         call(command);
-        server.node.isCutOff = true;
+        server.node.isIsolated = true;
 
         assertThat(readUntil(NO_MAJORITY)).contains("error");
         assertThat(call("PING")).contains("PONG");
@@ -281,7 +281,7 @@ class CurrentConsumersTest extends AbstractServerTest<TestServer> {
     void cutOff_closesPubSubConnections() throws Exception {
         joinHealthyCluster();
         call("PSUBSCRIBE sierra:stream:*");
-        server.node.isCutOff = true;
+        server.node.isIsolated = true;
 
         assertThat(client.readToEnd()).contains(NO_MAJORITY);
         try (RespClient next = server.connect()) {

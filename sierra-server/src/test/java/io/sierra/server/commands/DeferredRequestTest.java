@@ -52,7 +52,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
 
     private void answerReadIndexRequests(int count) throws InterruptedException {
         for (int i = 0; i < count; i++) {
-            nextReadIndexRequest().found(0, null);
+            nextReadIndexRequest().onResult(0, null);
         }
     }
 
@@ -73,7 +73,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
         client.sendRaw(request("ESVER", "later") + APPEND + request("PING"));
         ReadIndexCallback leader = nextReadIndexRequest();
         assertAppendWaits();
-        leader.found(1, null);
+        leader.onResult(1, null);
 
         assertThat(client.readFrame()).isEqualTo(":0\r\n");
         assertThat(readVersion()).isEqualTo(1);
@@ -85,7 +85,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
         client.sendRaw(request("ESVER", "later") + request("MULTI") + APPEND + request("EXEC"));
         ReadIndexCallback leader = nextReadIndexRequest();
         assertAppendWaits();
-        leader.found(0, new Failure.PartitionUnreachable(0));
+        leader.onResult(0, new Failure.PartitionUnreachable(0));
 
         assertThat(client.readFrame()).startsWith("-");
         assertThat(client.readFrame()).isEqualTo("+OK\r\n");
@@ -98,7 +98,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
         client.sendRaw(BRACED_APPEND + APPEND);
         ReadIndexCallback leader = nextReadIndexRequest();
         assertAppendWaits();
-        leader.found(0, null);
+        leader.onResult(0, null);
         answerReadIndexRequests(KEY_CHECK_REQUESTS - 1);
 
         assertThat(client.readFrame()).contains(ID).doesNotStartWith("-");
@@ -108,7 +108,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
     @Test
     void failedKeyCheck_rejectsOnlyItsOwnAppend() throws Exception {
         client.sendRaw(BRACED_APPEND + BRACED_APPEND + APPEND);
-        nextReadIndexRequest().found(0, new Failure.PartitionUnreachable(0));
+        nextReadIndexRequest().onResult(0, new Failure.PartitionUnreachable(0));
         answerReadIndexRequests(KEY_CHECK_REQUESTS);
 
         assertThat(client.readFrame()).startsWith("-");
@@ -122,7 +122,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
         ReadIndexCallback leaderOfRead = nextReadIndexRequest();
         answerReadIndexRequests(KEY_CHECK_REQUESTS);
         assertAppendWaits();
-        leaderOfRead.found(1, null);
+        leaderOfRead.onResult(1, null);
 
         assertThat(client.readFrame()).isEqualTo(":0\r\n");
         assertThat(client.readFrame()).contains(ID).doesNotStartWith("-");
@@ -137,7 +137,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
         ReadIndexCallback leaderOfRead = nextReadIndexRequest();
         assertAppendWaits();
         assertThat(readIndexRequests).isEmpty();
-        leaderOfRead.found(1, null);
+        leaderOfRead.onResult(1, null);
         answerReadIndexRequests(4); // each poll: for LATEST, and for the empty reply
 
         assertThat(client.readFrame()).isEqualTo(":0\r\n");
@@ -151,7 +151,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
         client.sendRaw(request("ERETAIN") + APPEND);
         ReadIndexCallback leader = nextReadIndexRequest();
         assertAppendWaits();
-        leader.found(0, null);
+        leader.onResult(0, null);
 
         assertThat(client.readFrame()).doesNotStartWith("-").doesNotContain("stream_version");
         assertThat(readVersion()).isEqualTo(1);

@@ -190,9 +190,9 @@ class EventJsonEncoderTest {
     private String text(EventView event, int longFromBytes) {
         RespBuffer frames = new RespBuffer(Unpooled.buffer());
         RespWriter out = new RespWriter(frames, RespVersion.RESP3, longFromBytes);
-        out.frames(json.event(SUBSCRIPTION, 5, event, out));
+        out.writeFrames(json.encodeEvent(SUBSCRIPTION, 5, event, out));
         ByteBuf text = Unpooled.buffer();
-        new RespWriter(text, RespVersion.RESP3).frames(frames);
+        new RespWriter(text, RespVersion.RESP3).writeFrames(frames);
         return text.toString(StandardCharsets.UTF_8);
     }
 }

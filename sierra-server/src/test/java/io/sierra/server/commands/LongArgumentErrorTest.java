@@ -34,7 +34,7 @@ final class LongArgumentErrorTest {
     void errorsOfAllCommands_quoteOnlyAShortPrefix() throws IOException {
         Set<List<String>> requests = new LinkedHashSet<>();
         for (CommandSpec command : CommandTable.load().all()) {
-            for (CommandSpec spec : command.withSubcommands()) {
+            for (CommandSpec spec : command.selfAndSubcommands()) {
                 for (List<String> arguments : forms(spec.arguments())) {
                     addVariants(concat(List.of(spec.name().split("\\|", -1)), arguments), requests);
                 }

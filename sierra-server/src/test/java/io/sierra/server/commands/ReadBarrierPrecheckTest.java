@@ -45,7 +45,7 @@ class ReadBarrierPrecheckTest {
         for (int i = 0; i < count; i++) {
             ReadIndexCallback receiver = readIndexRequests.poll(30, TimeUnit.SECONDS);
             assertThat(receiver).as("question %d", i).isNotNull();
-            receiver.found(0, null);
+            receiver.onResult(0, null);
         }
     }
 
@@ -56,7 +56,7 @@ class ReadBarrierPrecheckTest {
         other.call("EAPPEND", "a", "Before");
         answer(PARTITIONS - 1);
         assertThat(last).isNotNull();
-        last.found(0, null);
+        last.onResult(0, null);
         assertThat(client.readFrame()).startsWith("+");
         assertThat(client.readFrame()).contains("subscribe");
         other.call("EAPPEND", "a", "After");

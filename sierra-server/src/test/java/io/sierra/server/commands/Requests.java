@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.spec.CommandTable;
 import java.util.Arrays;
 import java.util.Objects;
@@ -64,12 +64,14 @@ public final class Requests {
     }
 
     /** Returns the INVALIDARG error text, without the code, for an invalid command line. */
-    public static String refusal(String line) {
-        return refusal(words(line));
+    public static String rejection(String line) {
+        return rejection(words(line));
     }
 
-    public static String refusal(ArgumentCursor words) {
-        String text = catchThrowableOfType(RefusedException.class, () -> parse(words)).text();
+    public static String rejection(ArgumentCursor words) {
+        String text =
+                catchThrowableOfType(CommandRejectedException.class, () -> parse(words))
+                        .errorReply();
         assertThat(text).startsWith(INVALID);
         return text.substring(INVALID.length());
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ProtocolException;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RequestDecoder;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.server.spec.CommandSpec;
@@ -76,9 +76,9 @@ class RustProtocolCompatibilityTest {
 
     private String parseOutcome(ProtocolTestVector vector) {
         Arguments request = decode(vector.bytes());
-        String refusal = request.refusal();
-        if (refusal != null) {
-            return refusal;
+        String rejection = request.rejection();
+        if (rejection != null) {
+            return rejection;
         }
         CommandSpec command = table.find(request.text(0));
         if (command == null || command.implementation().startsWith("server.")) {
@@ -87,8 +87,8 @@ class RustProtocolCompatibilityTest {
         try {
             var _ = Requests.parse(request);
             return "parses";
-        } catch (RefusedException e) {
-            return withoutOffendingWord(e.text(), request);
+        } catch (CommandRejectedException e) {
+            return withoutOffendingWord(e.errorReply(), request);
         }
     }
 
@@ -133,11 +133,11 @@ class RustProtocolCompatibilityTest {
                 request = decoder.decode(bytes);
             }
             if (outcomes.isEmpty()) {
-                boolean isIncomplete = bytes.isReadable() || decoder.isInsideRequest();
+                boolean isIncomplete = bytes.isReadable() || decoder.hasPartialRequest();
                 outcomes.add(isIncomplete ? "waits for more bytes" : "nothing");
             }
         } catch (ProtocolException e) {
-            String reply = e.reply();
+            String reply = e.errorReply();
             outcomes.add(
                     reply == null
                             ? "connection closed without a reply"
@@ -147,10 +147,10 @@ class RustProtocolCompatibilityTest {
     }
 
     private static String describe(Arguments request) {
-        if (request.refusal() != null) {
-            return "-" + request.refusal();
+        if (request.rejection() != null) {
+            return "-" + request.rejection();
         }
-        return request.is(0, "PING") && request.count() == 1
+        return request.isKeyword(0, "PING") && request.count() == 1
                 ? "OK Ping"
                 : "request " + request.text(0) + ", " + request.count() + " words";
     }

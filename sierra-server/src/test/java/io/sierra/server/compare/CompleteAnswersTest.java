@@ -193,7 +193,7 @@ final class CompleteAnswersTest {
                     () ->
                             IntStream.range(0, 3)
                                     .mapToObj(cluster::node)
-                                    .allMatch(KnownPartitionEndsCheck::areKnown));
+                                    .allMatch(KnownPartitionEndsCheck::areAllEndsKnown));
             check(cluster, 3, "restarted with two nodes down");
 
             IntStream.range(0, 3).forEach(cluster::stop);

@@ -47,13 +47,13 @@ final class ClientPermissionsTest {
     }
 
     private void change(String user, String... rules) throws AclRuleException {
-        access.change(user, Stream.of(rules).map(rule -> rule.getBytes(UTF_8)).toList());
+        access.setUser(user, Stream.of(rules).map(rule -> rule.getBytes(UTF_8)).toList());
     }
 
     private boolean canLogIn(String user, String machine) {
         return new ClientPermissions(
                         access, new InetSocketAddress(machine, 50_000), SERVER, () -> {})
-                .accepts(Objects.requireNonNull(access.accounts().find(user)));
+                .mayLogInAs(Objects.requireNonNull(access.accounts().find(user)));
     }
 
     @Test

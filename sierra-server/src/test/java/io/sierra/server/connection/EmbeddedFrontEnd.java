@@ -42,7 +42,7 @@ public final class EmbeddedFrontEnd {
                         new StateMemoryBudget(/* memoryBytes= */ 0),
                         subscriptions::count);
         ServerFacts facts =
-                ServerFacts.ofStart(
+                ServerFacts.create(
                         () -> 0,
                         /* requiresTls= */ false,
                         options.listener().maxConnections(),
@@ -79,11 +79,14 @@ public final class EmbeddedFrontEnd {
                 .setAllocator(ALLOCATOR)
                 .setWriteBufferWaterMark(
                         new WriteBufferWaterMark(
-                                options.buffers().outputLowBytes(),
+                                options.buffers().outputLowWatermarkBytes(),
                                 options.buffers().outputHighBytes()));
         channel.pipeline()
                 .addLast(
                         new ClientConnection(
-                                frontEnd, channel, completions, frontEnd.metrics().loop(0)));
+                                frontEnd,
+                                channel,
+                                completions,
+                                frontEnd.metrics().eventLoopMetrics(0)));
     }
 }

@@ -29,7 +29,7 @@ final class PermissionChangeListenerTest {
             ConnectionServices frontEnd = frontEndOf(server);
             CompletableFuture<Set<Account>> notice = new CompletableFuture<>();
             admin.call("ACL", "SETUSER", "clerk", "on", "nopass", "~*", "+@all");
-            frontEnd.access().accounts().onChange(notice::complete);
+            frontEnd.access().accounts().setChangeListener(notice::complete);
             earlier.call("AUTH", "clerk", "any");
             later.call("AUTH", "clerk", "any");
             earlier.call("MULTI");
@@ -61,7 +61,7 @@ final class PermissionChangeListenerTest {
                     SubscriptionRegistry.of((CommandDispatcher) connection.handler());
             CompletableFuture<Void> release = blockDeliveryOfResults(connection);
             try {
-                frontEnd.access().change("clerk", List.of("resetkeys".getBytes(UTF_8)));
+                frontEnd.access().setUser("clerk", List.of("resetkeys".getBytes(UTF_8)));
                 server.appendUnchecked(
                         "hidden", StreamId.of("hidden").defaultPartitionKey(), "E", "");
                 while (subscriptions.all().allMatch(each -> each.sentEvents() == 0)) {

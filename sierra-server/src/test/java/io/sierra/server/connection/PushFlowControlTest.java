@@ -20,7 +20,7 @@ final class PushFlowControlTest {
     private final List<String> resumed = new ArrayList<>();
 
     private void await(String name) {
-        flow.await(() -> resumed.add(name));
+        flow.whenCapacityAvailable(() -> resumed.add(name));
     }
 
     @Test
@@ -37,7 +37,7 @@ final class PushFlowControlTest {
     @Test
     void nextWaiter_staysPaused_ifTheFirstWaiterRefillsTheBuffer() {
         flow.onEncoded(1);
-        flow.await(() -> flow.onEncoded(LOW_BYTES + 1));
+        flow.whenCapacityAvailable(() -> flow.onEncoded(LOW_BYTES + 1));
         await("next");
         flow.onSentOrDiscarded(1);
         assertThat(resumed).isEmpty();
@@ -58,8 +58,8 @@ final class PushFlowControlTest {
     }
 
     private void awaitCapacity() {
-        flow.await(() -> {
-            if (flow.hasRoom()) {
+        flow.whenCapacityAvailable(() -> {
+            if (flow.hasCapacity()) {
                 resumed.add("went on");
             } else {
                 awaitCapacity();

@@ -56,7 +56,7 @@ final class ReadBarrierGateTest {
             return;
         }
         Failure failure = hasQuorum.test(id) ? null : new Failure.NoLeader(id);
-        Thread.startVirtualThread(() -> receiver.found(0, failure));
+        Thread.startVirtualThread(() -> receiver.onResult(0, failure));
     }
 
     @BeforeEach
@@ -157,7 +157,7 @@ final class ReadBarrierGateTest {
         client.sendRaw(request("XLEN", "s") + request("XLEN", "x"));
 
         assertThat(client.readFrame()).isEqualTo(":1\r\n");
-        unanswered.forEach(receiver -> receiver.found(0, new Failure.NoMajority()));
+        unanswered.forEach(receiver -> receiver.onResult(0, new Failure.NoMajority()));
         assertThat(client.readFrame()).startsWith(TRYAGAIN);
     }
 

@@ -25,12 +25,12 @@ final class StalledClientMonitorTest {
     void stalledClient_keepsItsMemory_untilARequestIsRejected() {
         FakeClient client = new FakeClient(LIMIT_BYTES / 2);
         pass(10 * STALL_SECONDS);
-        assertThat(client.awaitedBytes()).isPositive();
+        assertThat(client.bytesBlockedOnClient()).isPositive();
 
         rejectRequest();
         pass(1);
 
-        assertThat(client.awaitedBytes()).isZero();
+        assertThat(client.bytesBlockedOnClient()).isZero();
     }
 
     @Test
@@ -41,7 +41,7 @@ final class StalledClientMonitorTest {
             client.transferredBytes += 16 << 10;
         }
 
-        assertThat(client.awaitedBytes()).isPositive();
+        assertThat(client.bytesBlockedOnClient()).isPositive();
     }
 
     @Test
@@ -52,11 +52,12 @@ final class StalledClientMonitorTest {
 
         pass(10 * STALL_SECONDS);
 
-        assertThat(first.awaitedBytes() + second.awaitedBytes()).isEqualTo(LIMIT_BYTES / 8);
+        assertThat(first.bytesBlockedOnClient() + second.bytesBlockedOnClient())
+                .isEqualTo(LIMIT_BYTES / 8);
     }
 
     private void rejectRequest() {
-        assertThat(memory.newConnectionUsage().tryTake(LIMIT_BYTES, LIMIT_BYTES)).isFalse();
+        assertThat(memory.newConnectionUsage().tryReserve(LIMIT_BYTES, LIMIT_BYTES)).isFalse();
     }
 
     private void pass(int seconds) {
@@ -78,7 +79,7 @@ final class StalledClientMonitorTest {
         }
 
         @Override
-        public long awaitedBytes() {
+        public long bytesBlockedOnClient() {
             return awaitedBytes;
         }
 

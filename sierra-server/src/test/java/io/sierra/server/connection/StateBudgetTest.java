@@ -15,7 +15,7 @@ final class StateBudgetTest {
     void state_isLimitedToHalf() {
         assertThat(state.tryReserve(500)).isTrue();
         assertThat(state.tryReserve(1)).isFalse();
-        assertThat(state.exhausted("a group"))
+        assertThat(state.outOfMemoryError("a group"))
                 .startsWith("OOM ")
                 .contains("a group", "500 bytes", "limits.memory_bytes");
 
@@ -26,22 +26,22 @@ final class StateBudgetTest {
 
     @Test
     void connections_getWhatTheStateLeaves() {
-        state.add(300);
+        state.forceReserve(300);
 
-        assertThat(connection.tryTake(701, 701)).isFalse();
-        assertThat(connection.tryTake(700, 700)).isTrue();
+        assertThat(connection.tryReserve(701, 701)).isFalse();
+        assertThat(connection.tryReserve(700, 700)).isTrue();
     }
 
     @Test
     void stateAboveItsLimit_leavesConnectionsTheirHalf() {
-        state.add(900);
+        state.forceReserve(900);
 
-        assertThat(connection.tryTake(500, 500)).isTrue();
+        assertThat(connection.tryReserve(500, 500)).isTrue();
     }
 
     @Test
     void reservation_evictsCachedState() {
-        state.add(500);
+        state.forceReserve(500);
         state.addCache(target -> state.release(state.usedBytes() - target));
 
         assertThat(state.tryReserve(100)).isTrue();

@@ -29,14 +29,14 @@ final class TlsEndpointTest {
 
         try (TlsContext context = context(identity, null)) {
             TlsEndpoint withPlaintext = new TlsEndpoint(ADDRESS, /* isOnly= */ false, context);
-            assertThat(withPlaintext.refusalWithout(REMOTE, ANY)).isNull();
+            assertThat(withPlaintext.rejectionWithout(REMOTE, ANY)).isNull();
             TlsEndpoint only = new TlsEndpoint(ADDRESS, /* isOnly= */ true, context);
-            assertThat(only.refusalWithout(LOCAL, ANY)).isNull();
-            assertThat(only.refusalWithout(REMOTE, ANY)).startsWith("DENIED ");
+            assertThat(only.rejectionWithout(LOCAL, ANY)).isNull();
+            assertThat(only.rejectionWithout(REMOTE, ANY)).startsWith("DENIED ");
         }
         try (TlsContext context = context(identity, identity.certificate())) {
             TlsEndpoint only = new TlsEndpoint(ADDRESS, /* isOnly= */ true, context);
-            assertThat(only.refusalWithout(LOCAL, ANY))
+            assertThat(only.rejectionWithout(LOCAL, ANY))
                     .startsWith("DENIED this server requires client certificates");
         }
     }
@@ -47,8 +47,9 @@ final class TlsEndpointTest {
 
         try (TlsContext context = context(identity, identity.certificate())) {
             TlsEndpoint endpoint = new TlsEndpoint(ADDRESS, /* isOnly= */ false, context);
-            assertThat(endpoint.refusalWithout(LOCAL, ADDRESS.getAddress())).isNull();
-            assertThat(endpoint.refusalWithout(REMOTE, ADDRESS.getAddress())).startsWith("DENIED ");
+            assertThat(endpoint.rejectionWithout(LOCAL, ADDRESS.getAddress())).isNull();
+            assertThat(endpoint.rejectionWithout(REMOTE, ADDRESS.getAddress()))
+                    .startsWith("DENIED ");
         }
     }
 

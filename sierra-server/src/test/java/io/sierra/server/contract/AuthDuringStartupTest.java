@@ -41,9 +41,9 @@ class AuthDuringStartupTest {
         server.close();
         node.follow((receiver, partition) -> {
             if (othersAnswer.get()) {
-                receiver.found(node.reader().watermark(partition), null);
+                receiver.onResult(node.reader().watermark(partition), null);
             } else {
-                receiver.found(0, new Failure.NoLeader(partition));
+                receiver.onResult(0, new Failure.NoLeader(partition));
             }
         });
         server = newServer();

@@ -114,13 +114,13 @@ class BackpressureTest {
     void rejectedAppend_returnsError_andKeepsConnectionOpen() throws IOException {
         try (TestServer server = new TestServer();
                 RespClient client = server.connect()) {
-            server.node.refuseAppendsWith(new Failure.MailboxFull(3));
+            server.node.rejectAppendsWith(new Failure.MailboxFull(3));
 
             assertThat(client.call("EAPPEND", "s", "E"))
                     .isEqualTo(
                             "-MAILBOXFULL queue of bucket 3 is full; nothing was done, try"
                                     + " again\r\n");
-            server.node.refuseAppendsWith(null);
+            server.node.rejectAppendsWith(null);
             assertThat(client.call("EAPPEND", "s", "E")).startsWith("*12\r\n");
             assertThat(client.call("INFO", "errorstats")).contains("errorstat_MAILBOXFULL:count=1");
         }

@@ -203,7 +203,7 @@ class DeadlineTest {
         }
         assertThat(call("ELATER +1.5h order E")).contains("due");
         assertThat(List.of("+1.5s", "+0.5h1.25m", "+0.0001s", "+1.s"))
-                .map(DurationParser::millisOf)
+                .map(DurationParser::parseMillis)
                 .containsExactly(1_500L, 1_875_000L, 1L, -1L);
         assertThat(call("ELATER +1m order E EXPECTED_VERSION 1")).startsWith("-WRONGVER ");
 

@@ -131,20 +131,20 @@ class FieldsOptionTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void invalidSelection_isRefused() throws IOException {
-        assertRefused("ESCAN s - + FIELDS", "expected number of fields after FIELDS");
-        assertRefused("ESCAN s - + FIELDS payload", "expected number of fields after FIELDS");
-        assertRefused("ESCAN s - + FIELDS 0", "number of fields must be 1 to 12, but got 0");
-        assertRefused("EPSCAN 0 - + FIELDS 13", "number of fields must be 1 to 12, but got 13");
-        assertRefused("EFEED FIELDS 1 name", "partition_sequence, stream_version, timestamp");
-        assertRefused("EREAD FIELDS 2 payload STREAMS s 0", "expected field 2 of 2 after FIELDS");
-        assertRefused("EFEED FIELDS 2 payload PAYLOAD", "field payload already specified");
-        assertRefused("EFEED FIELDS 1 payload FIELDS 1 erased", "FIELDS already specified");
-        assertRefused("ESCAN s - + FIELDS 1 payload PREVIEW 1", "cannot be combined with PREVIEW");
-        assertRefused("EFEED FORMAT JSON FIELDS 1 payload", "cannot be combined with FORMAT JSON");
+    void invalidSelection_isRejected() throws IOException {
+        assertRejected("ESCAN s - + FIELDS", "expected number of fields after FIELDS");
+        assertRejected("ESCAN s - + FIELDS payload", "expected number of fields after FIELDS");
+        assertRejected("ESCAN s - + FIELDS 0", "number of fields must be 1 to 12, but got 0");
+        assertRejected("EPSCAN 0 - + FIELDS 13", "number of fields must be 1 to 12, but got 13");
+        assertRejected("EFEED FIELDS 1 name", "partition_sequence, stream_version, timestamp");
+        assertRejected("EREAD FIELDS 2 payload STREAMS s 0", "expected field 2 of 2 after FIELDS");
+        assertRejected("EFEED FIELDS 2 payload PAYLOAD", "field payload already specified");
+        assertRejected("EFEED FIELDS 1 payload FIELDS 1 erased", "FIELDS already specified");
+        assertRejected("ESCAN s - + FIELDS 1 payload PREVIEW 1", "cannot be combined with PREVIEW");
+        assertRejected("EFEED FORMAT JSON FIELDS 1 payload", "cannot be combined with FORMAT JSON");
     }
 
-    private void assertRefused(String command, String problem) throws IOException {
+    private void assertRejected(String command, String problem) throws IOException {
         assertThat(call(command).text()).as(command).startsWith("INVALIDARG ").contains(problem);
     }
 }

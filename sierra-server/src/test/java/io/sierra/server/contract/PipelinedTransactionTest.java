@@ -179,7 +179,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
 
     @Test
     void rejectedAppend_abortsTheTransaction_andKeepsConnectionOpen() throws IOException {
-        server.node.refuseAppendsWith(new Failure.MailboxFull(1));
+        server.node.rejectAppendsWith(new Failure.MailboxFull(1));
         client.sendRaw(transaction(append("s"), read("s")) + RespClient.request("PING"));
         skipQueued(2);
 
@@ -207,7 +207,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
             PollingSupport.pause();
         }
         Thread stopping = Thread.ofPlatform().start(server::shutDown);
-        while (!isRefused()) {
+        while (!isRejected()) {
             PollingSupport.pause();
         }
         server.node.appendGate.open();
@@ -254,7 +254,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
     }
 
     /** Returns true if the server no longer accepts connections. */
-    private boolean isRefused() {
+    private boolean isRejected() {
         try (RespClient other = server.connect()) {
             other.call("PING");
             return false;

@@ -45,7 +45,7 @@ final class ProvisionalLoginTest {
                 node.partitioning().partitionOf(SystemStreams.USERS.defaultPartitionKey());
         node.follow((receiver, id) -> {
             if (id != usersPartition || !isUsersLeaderSilent) {
-                receiver.found(node.reader().watermark(id), null);
+                receiver.onResult(node.reader().watermark(id), null);
             }
         });
         TestServer.Settings settings = new TestServer.Settings();
@@ -162,7 +162,9 @@ final class ProvisionalLoginTest {
                         NewEvent.NOW,
                         new byte[0],
                         new byte[0]);
-        var _ = BlockingAppend.to(node, new Command.Append(orders.defaultPartitionKey(), event));
+        var _ =
+                BlockingAppend.append(
+                        node, new Command.Append(orders.defaultPartitionKey(), event));
     }
 
     @Test

@@ -53,7 +53,7 @@ final class ReleasedNamesTest extends AbstractServerTest<TestServer> {
         String standalone = client.call("INFO", "everything");
         ClusterStatusFixture cluster = new ClusterStatusFixture();
         cluster.conflicts = List.of(new Conflict(1, 2, 3));
-        cluster.refusals = List.of("", "", "another cluster");
+        cluster.rejections = List.of("", "", "another cluster");
         cluster.clocksAhead = List.of(0L, 600_000L, 0L);
         cluster.voters = List.of(1, 2);
         cluster.entriesToCopy = 1;

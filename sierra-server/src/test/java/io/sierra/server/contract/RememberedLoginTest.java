@@ -95,7 +95,7 @@ final class RememberedLoginTest {
     }
 
     @Test
-    void passwordIsMissing_refusesClients_untilItIsSetAgain() throws Exception {
+    void passwordIsMissing_rejectsClients_untilItIsSetAgain() throws Exception {
         restartWithPassword();
         Files.delete(directory.resolve("users.acl")); // as after a restore
 
@@ -112,7 +112,7 @@ final class RememberedLoginTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"on >secret ~* +@all", "off", "on nopass ~public-* +@read"})
-    void usersFileIsMissing_refusesClients(String rulesOfDefault) throws Exception {
+    void usersFileIsMissing_rejectsClients(String rulesOfDefault) throws Exception {
         assertThat(read(restart())).contains("events");
         restartWithFile("user default " + rulesOfDefault);
 
@@ -202,12 +202,12 @@ final class RememberedLoginTest {
     @Test
     void appendsFail_loginIsRememberedLocally_andRecordedLater() throws Exception {
         node.directory = FileDevice.open(directory);
-        node.refuseAppendsWith(new Failure.NoLeader(0));
+        node.rejectAppendsWith(new Failure.NoLeader(0));
         restartWithPassword();
         assertThat(read(restart())).isEqualTo(LOCKED);
         stop();
 
-        node.refuseAppendsWith(null);
+        node.rejectAppendsWith(null);
         restart();
 
         assertThat(directory.resolve("login-required")).doesNotExist();

@@ -306,11 +306,11 @@ final class StreamConsumerGroupTest {
         assertThat(call("ETRIM @ BEFORE 3 FORCE")).contains("events :3");
 
         assertThat(call("XINFO GROUPS @")).endsWith("lag :1]]");
-        assertThat(server.streamGroups().unacknowledged(id, key))
+        assertThat(server.streamGroups().trimLimits(id, key))
                 .isEqualTo(new GroupTrimLimits(3, GroupTrimLimits.NONE));
         assertThat(worker.pending(s)).isEmpty();
         assertThat(call("XAUTOCLAIM @ g b 0 0")).isEqualTo("[0-0 [] []]");
-        assertThat(server.streamGroups().loaded())
+        assertThat(server.streamGroups().recentlyUsedGroups())
                 .contains(new GroupStatus(id, "g", 1, 0, 0, 2, 2));
 
         call("ETRIM @ ALL FORCE");
@@ -745,7 +745,8 @@ final class StreamConsumerGroupTest {
 
         StreamGroup.Consumer first = new StreamGroup.Consumer("c0", 0, 0);
         long seenMillis =
-                server.streamGroups().ask(StreamId.of(s), groups -> groups.seenMillis("g", first));
+                server.streamGroups()
+                        .query(StreamId.of(s), groups -> groups.lastSeenMillis("g", first));
         assertThat(seenMillis).isZero();
     }
 
@@ -781,9 +782,9 @@ final class StreamConsumerGroupTest {
                     .isEmpty();
             assertThat(one.pending("jobs")).containsExactly("1-0 b 2", "2-1  " + Long.MAX_VALUE);
             StreamId jobs = StreamId.of("jobs");
-            assertThat(own.streamGroups().loaded())
+            assertThat(own.streamGroups().recentlyUsedGroups())
                     .containsExactly(new GroupStatus(jobs, "g", 1, 2, 2, 3, 0));
-            assertThat(own.streamGroups().unacknowledged(jobs, jobs.defaultPartitionKey()))
+            assertThat(own.streamGroups().trimLimits(jobs, jobs.defaultPartitionKey()))
                     .isEqualTo(new GroupTrimLimits(0, 0));
 
             assertThat(one.call("XCLAIM jobs g d 0 1-0 RETRYCOUNT 0 JUSTID")).isEqualTo("[1-0]");
@@ -793,10 +794,10 @@ final class StreamConsumerGroupTest {
                                     one.ask("XREADGROUP GROUP g e CLAIM 0 STREAMS jobs >")))
                     .containsExactly("1-0", "3-2");
             one.call("XACK jobs g 1-0 2-1 3-2");
-            assertThat(own.streamGroups().unacknowledged(jobs, jobs.defaultPartitionKey()))
+            assertThat(own.streamGroups().trimLimits(jobs, jobs.defaultPartitionKey()))
                     .isEqualTo(new GroupTrimLimits(3, GroupTrimLimits.NONE));
             StreamId other = StreamId.of("other");
-            assertThat(own.streamGroups().unacknowledged(other, other.defaultPartitionKey()))
+            assertThat(own.streamGroups().trimLimits(other, other.defaultPartitionKey()))
                     .isEqualTo(GroupTrimLimits.NOTHING);
         }
     }

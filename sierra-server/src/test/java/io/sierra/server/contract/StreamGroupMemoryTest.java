@@ -191,7 +191,7 @@ final class StreamGroupMemoryTest {
         }
 
         assertThat(info("state_memory")).isLessThan(SMALL / 2);
-        assertThat(server.streamGroups().loaded()).hasSizeLessThan(64);
+        assertThat(server.streamGroups().recentlyUsedGroups()).hasSizeLessThan(64);
         assertThat(client.ask("ESUBS WORKERS").elements()).hasSize(100);
         for (int i = 0; i < 100; i++) {
             assertThat(call("XACK s" + i + " g 1-0")).isEqualTo(":1");
@@ -271,8 +271,8 @@ final class StreamGroupMemoryTest {
         }
         assertThat(call("ESUBS WORKERS")).contains("job-b").doesNotContain("job-a");
         StreamGroupLister overview = new StreamGroupLister(server.node(), server.streamGroups());
-        RealCluster.await("it is listed", () -> !overview.nearby().isEmpty());
-        assertThat(overview.nearby())
+        RealCluster.await("it is listed", () -> !overview.listLocal().isEmpty());
+        assertThat(overview.listLocal())
                 .map(GroupStatus::stream)
                 .map(Object::toString)
                 .containsExactly("job-b");

@@ -202,7 +202,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
         EventDeletionRequest.Maker maker =
                 (reader, partitionId, watermark, user) -> {
                     NewTombstone order =
-                            ExpiryTombstoneFactory.trimAll(
+                            ExpiryTombstoneFactory.createTrimAll(
                                     reader, partitionId, stream, key, watermark, null, user);
                     if (left[0]-- > 0) {
                         call("EAPPEND 客户-1 Named");
@@ -211,7 +211,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
                 };
         return Objects.requireNonNull(
                 new EventDeletionRequest(stream, key, /* id= */ null, Expiry.Trim.EVENT_NAME)
-                        .store(server.node(), "default", maker));
+                        .appendTombstone(server.node(), "default", maker));
     }
 
     @Test

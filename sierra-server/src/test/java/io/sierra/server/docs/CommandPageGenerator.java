@@ -111,12 +111,12 @@ final class CommandPageGenerator {
         blocks.add(
                 "* Since: %s\n* ACL categories: %s\n* Complexity: %s%s"
                         .formatted(
-                                table.since(command),
+                                table.sinceVersion(command),
                                 categories(command),
                                 command.complexity(),
                                 readKind(command)));
         blocks.add(text.substring(0, firstHeading).strip());
-        for (CommandSpec sub : command.withSubcommands().stream().skip(1).toList()) {
+        for (CommandSpec sub : command.selfAndSubcommands().stream().skip(1).toList()) {
             blocks.add("## " + title(sub));
             blocks.add(syntax(sub));
             boolean inherits = sub.aclCategories().equals(command.aclCategories());
@@ -138,7 +138,7 @@ final class CommandPageGenerator {
         List<ArgumentSpec> arguments = command.arguments();
         List<String> lines = new ArrayList<>();
         if (!command.subcommands().isEmpty()) {
-            String form = command.acceptsCount(1) ? "[<subcommand>]" : "<subcommand>";
+            String form = command.hasValidArity(1) ? "[<subcommand>]" : "<subcommand>";
             lines.add(title + " " + form + " [<argument> …]");
         } else if (!arguments.isEmpty() && isPlainChoice(arguments.getLast())) {
             List<ArgumentSpec> common = arguments.subList(0, arguments.size() - 1);

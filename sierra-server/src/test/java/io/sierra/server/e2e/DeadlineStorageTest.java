@@ -208,9 +208,9 @@ final class DeadlineStorageTest {
                             new ArchiveOptions(archive.toString(), Duration.ZERO),
                             InstantSource.system(),
                             new ArchiveGracePeriod(Duration.ZERO, System::nanoTime));
-            while (!store.engine().bucket(0).archive().has(0)) {
+            while (!store.engine().bucket(0).archiver().isArchived(0)) {
                 PollingSupport.pause(); // until the segment is listed
-                archiver.moveWhatIsDue();
+                archiver.archiveDueSegments();
             }
         }
         if (!keepsTable) {

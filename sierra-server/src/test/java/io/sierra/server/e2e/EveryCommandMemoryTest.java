@@ -97,7 +97,7 @@ final class EveryCommandMemoryTest {
             if (command.flags().contains("write")) {
                 writes.add(command.name());
             }
-            for (CommandSpec each : command.withSubcommands()) {
+            for (CommandSpec each : command.selfAndSubcommands()) {
                 if (each.subcommands().isEmpty()) {
                     String name = each.name().replace('|', ' ');
                     commands.put(name, CommandForms.of(name, each));

@@ -49,15 +49,15 @@ class OnlineBackupTest {
     private static final StoreCheckListener NO_CORRUPTION =
             new StoreCheckListener() {
                 @Override
-                public void read(long lengthBytes) {}
+                public void onBytesRead(long lengthBytes) {}
 
                 @Override
-                public void found(StoreCheckFinding finding) {
+                public void onFinding(StoreCheckFinding finding) {
                     throw new AssertionError(finding);
                 }
 
                 @Override
-                public void noted(String note) {}
+                public void onNote(String note) {}
             };
 
     @TempDir Path home;
@@ -235,8 +235,8 @@ class OnlineBackupTest {
         StoreMetadata meta;
         try (StoreFiles files = StoreFiles.open(directory)) {
             StoreCheck check = new StoreCheck(files, NO_CORRUPTION);
-            check.verify(StoreCheck.threads());
-            meta = files.meta();
+            check.verify(StoreCheck.defaultThreadCount());
+            meta = files.metadata();
         }
         StoreOptions options =
                 StoreOptions.defaults()

@@ -92,7 +92,7 @@ final class S3BackupTest {
         for (int report = 0; report < 2; report++) {
             Instant start = Instant.now();
             while (new BackupTimestampFiles(home.resolve("live"))
-                    .last()
+                    .lastBackupTime()
                     .filter(start::isBefore)
                     .isEmpty()) {
                 if (!follower.isAlive() || Instant.now().isAfter(start.plusSeconds(120))) {

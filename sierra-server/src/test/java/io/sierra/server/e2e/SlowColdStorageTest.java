@@ -86,10 +86,10 @@ final class SlowColdStorageTest {
                             new ArchiveOptions(archive.toString(), Duration.ZERO),
                             InstantSource.system(),
                             new ArchiveGracePeriod(Duration.ZERO, System::nanoTime));
-            while (!store.engine().bucket(0).archive().has(1)) {
+            while (!store.engine().bucket(0).archiver().isArchived(1)) {
                 LockSupport.parkNanos(
                         TimeUnit.MILLISECONDS.toNanos(10)); // until the segment is listed
-                archiver.moveWhatIsDue();
+                archiver.archiveDueSegments();
             }
         }
         Files.move(kept, first, StandardCopyOption.REPLACE_EXISTING);

@@ -34,10 +34,10 @@ final class CommittedEventCounterTest {
             assertThat(counter.count()).isEmpty();
             assertThat(readIndexRequests).hasSize(partitions);
 
-            readIndexRequests.removeLast().found(0, new Failure.NoLeader(partitions - 1));
-            readIndexRequests.forEach(receiver -> receiver.found(7, null));
+            readIndexRequests.removeLast().onResult(0, new Failure.NoLeader(partitions - 1));
+            readIndexRequests.forEach(receiver -> receiver.onResult(7, null));
             assertThat(counter.count()).isEmpty();
-            readIndexRequests.getLast().found(7, null);
+            readIndexRequests.getLast().onResult(7, null);
 
             assertThat(counter.count()).hasValue(7L * partitions);
         }
@@ -49,7 +49,7 @@ final class CommittedEventCounterTest {
             node.follow((receiver, _) -> readIndexRequests.add(receiver));
             InfoReplyBuilder report =
                     new InfoReplyBuilder(
-                            ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),
+                            ServerFacts.create(() -> 9090, /* requiresTls= */ false, 100, "nio"),
                             new ServerMetrics(
                                     List.of(),
                                     1,
@@ -57,10 +57,10 @@ final class CommittedEventCounterTest {
                                     /* subscriptions= */ () -> 0),
                             node);
             report.onTick();
-            readIndexRequests.forEach(receiver -> receiver.found(1_000_000, null));
+            readIndexRequests.forEach(receiver -> receiver.onResult(1_000_000, null));
             report.onTick();
 
-            assertThat(report.text(List.of("lasthour")))
+            assertThat(report.build(List.of("lasthour")))
                     .contains("lasthour_events_per_second:0,0\r\n");
         }
     }
@@ -81,7 +81,8 @@ final class CommittedEventCounterTest {
             }
             cluster.start(0);
             CommittedEventCounter counter = new CommittedEventCounter(cluster.node(0));
-            assertThat(cluster.node(0).storeStatus().summary().events()).isLessThan(EVENTS);
+            assertThat(cluster.node(0).storeStatus().summary().committedEventCount())
+                    .isLessThan(EVENTS);
             assertThat(counter.count()).isEmpty();
 
             cluster.start(1);

@@ -175,7 +175,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
         NewEvent event =
                 Deadline.withStreamVersion(
                         NewEvent.of("$deadline-{a}", "Noted", "mine"), 0, NewEvent.NOW);
-        assertThat(BlockingAppend.to(server.node(), new Command.Append(key, event)))
+        assertThat(BlockingAppend.append(server.node(), new Command.Append(key, event)))
                 .isInstanceOf(AppendResult.Appended.class);
         place("{a}last");
         calls.ok("EAPPEND {a}first Paid");

@@ -106,13 +106,13 @@ class DeletedGroupCleanerTest extends AbstractSingleNodeTest {
                         ConsumerClock.SYSTEM)) {
             StreamGroupManager.Question<List<String>> names =
                     stored -> List.copyOf(stored.all().keySet());
-            assertThat(other.ask(StreamId.of("jobs"), names)).containsExactly("old");
+            assertThat(other.query(StreamId.of("jobs"), names)).containsExactly("old");
 
             calls.ok("XGROUP DESTROY jobs old");
             clean();
             calls.ok("XGROUP CREATE jobs new 0");
 
-            assertThat(other.ask(StreamId.of("jobs"), names)).containsExactly("new");
+            assertThat(other.query(StreamId.of("jobs"), names)).containsExactly("new");
         }
     }
 

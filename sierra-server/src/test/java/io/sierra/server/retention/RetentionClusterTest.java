@@ -127,7 +127,7 @@ class RetentionClusterTest {
                 await(
                         "each has the events",
                         () ->
-                                node.reader().isNear(partition)
+                                node.reader().isLocal(partition)
                                         && node.reader().watermark(partition) >= end);
                 calls.endDay("t-1", cluster.clock(i), node);
             }
@@ -138,7 +138,7 @@ class RetentionClusterTest {
 
             assertThat(
                             RetentionTestClient.ages(cluster.node(leader))
-                                    .agedEnd(partition, Duration.ofDays(2)))
+                                    .endSequenceOlderThan(partition, Duration.ofDays(2)))
                     .isGreaterThanOrEqualTo(end);
             assertThat(
                             cluster.node(leader)
@@ -147,7 +147,7 @@ class RetentionClusterTest {
                     .isZero();
             assertThat(calls.first("t-1")).isZero();
 
-            var _ = RetentionTestClient.ages(cluster.node(next)).look();
+            var _ = RetentionTestClient.ages(cluster.node(next)).checkClockAndRollSegments();
             assertThat(
                             CommandLineResult.of(
                                             home,

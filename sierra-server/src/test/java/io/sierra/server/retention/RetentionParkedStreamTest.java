@@ -35,7 +35,7 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
             }
         }
         ParkedStreamFinder parked = new ParkedStreamFinder(server.node());
-        while (!parked.firstSequences().isEmpty()) {
+        while (!parked.firstNeededSequences().isEmpty()) {
             try (RetentionTestClient member =
                     new RetentionTestClient(server.connect())) { // leaving stores the checkpoint
                 member.join("Poison");
@@ -111,7 +111,7 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
         park("größe", 2);
         calls.ok("ETRIM größe ALL FORCE");
         calls.ok("EGROUP g RETRY");
-        assertThat(new ParkedStreamFinder(server.node()).firstSequences()).hasSize(1);
+        assertThat(new ParkedStreamFinder(server.node()).firstNeededSequences()).hasSize(1);
 
         consume();
     }

@@ -107,7 +107,9 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
     List<String> tombstones(String name, int partitions) {
         return IntStream.range(0, partitions)
                 .mapToObj(id ->
-                        ok("ESCAN $erased - + COUNT 1000 PARTITION_KEY " + Tombstone.keyOf(id)))
+                        ok(
+                                "ESCAN $erased - + COUNT 1000 PARTITION_KEY "
+                                        + Tombstone.partitionKeyOf(id)))
                 .flatMap(page -> page.events().stream())
                 .filter(event -> event.get("event_name").text().equals(name))
                 .map(event -> event.get("payload").text())
@@ -121,10 +123,10 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
     /** Advances the clock by whole days, in steps too small to count as clock jumps. */
     static void passDays(int days, ShiftedClock clock, Node node) throws IOException {
         for (int i = 0; i < 2 * days; i++) {
-            var _ = ages(node).look();
+            var _ = ages(node).checkClockAndRollSegments();
             clock.shift(Duration.ofHours(12));
         }
-        var _ = ages(node).look();
+        var _ = ages(node).checkClockAndRollSegments();
     }
 
     /** Advances the clock by a day, and waits until the stream's open segment is sealed. */
@@ -133,7 +135,10 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
         int before = segments(bucket, node);
         passDays(1, clock, node);
         RealCluster.await("a segment ends", () -> segments(bucket, node) > before);
-        var _ = ages(node).look(); // so a later jump leaves the new segment's age trusted
+        var _ =
+                ages(node)
+                        .checkClockAndRollSegments(); // so a later jump leaves the new segment's
+                                                      // age trusted
     }
 
     static int partitionOf(String stream, Node node) {

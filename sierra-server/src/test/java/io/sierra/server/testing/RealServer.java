@@ -151,7 +151,7 @@ public final class RealServer implements ServerUnderTest {
                         NewEvent.NOW,
                         payload.getBytes(UTF_8),
                         /* metadata= */ new byte[0]);
-        assertThat(BlockingAppend.to(node, new Command.Append(key, event)))
+        assertThat(BlockingAppend.append(node, new Command.Append(key, event)))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 

@@ -28,12 +28,12 @@ final class YearBackup {
     private static final BackupListener STRICT =
             new BackupListener() {
                 @Override
-                public void incomplete(String problem) {
+                public void onIncomplete(String problem) {
                     throw new AssertionError(problem);
                 }
 
                 @Override
-                public void notReused(String problem) {
+                public void onFileNotReused(String problem) {
                     throw new AssertionError(problem);
                 }
             };
@@ -66,15 +66,18 @@ final class YearBackup {
                         /* tls= */ null);
         Meter.onOtherThread(() -> {
             try (RemoteBackupSource source = new RemoteBackupSource(server)) {
-                var _ = backup.advance(source.cut().store(), source.history(), source, STRICT);
-                assertThat(backup.maintain(Runnable::run, STRICT)).isTrue();
+                var _ =
+                        backup.backUpNewEvents(
+                                source.cut().store(), source.history(), source, STRICT);
+                assertThat(backup.runMaintenance(Runnable::run, STRICT)).isTrue();
             }
         });
     }
 
     /** Verifies the day's share of the target's files, which the next fold would otherwise do. */
     void scrub() throws Exception {
-        Meter.onOtherThread(() -> assertThat(backup.maintain(Runnable::run, STRICT)).isTrue());
+        Meter.onOtherThread(
+                () -> assertThat(backup.runMaintenance(Runnable::run, STRICT)).isTrue());
     }
 
     void restore() throws Exception {

@@ -202,7 +202,7 @@ final class YearCluster implements AutoCloseable {
     Figures size(long liveEvents) {
         long segments =
                 running.getFirst().node.store().buckets().stream()
-                        .mapToLong(bucket -> bucket.store().segments())
+                        .mapToLong(bucket -> bucket.store().segmentCount())
                         .sum();
         return new Figures(
                 Map.of(

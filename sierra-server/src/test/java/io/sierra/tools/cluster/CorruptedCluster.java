@@ -121,7 +121,8 @@ final class CorruptedCluster implements AutoCloseable {
     void loseRange(int node, int partitionId, int number) throws IOException {
         Path file = overwrite(node, partitionId, number, LOST_BYTES);
         try (StoreFiles files = StoreFiles.open(operated.nodes.data(node));
-                FrameWalk frames = files.walk(files.segments(partitionId % 2).getLast(), _ -> {})) {
+                FrameWalk frames =
+                        files.walkFrames(files.segments(partitionId % 2).getLast(), _ -> {})) {
             while (frames.nextValid() && frames.frame().kind() != FrameKind.REPLICAS) {
                 // Find the first vote.
             }

@@ -51,7 +51,7 @@ final class NodeFileBackupTest {
             CommandLineResult current = backUp(data);
             assertThat(current.out()).contains(": 20 events in ");
             assertThat(current.err()).doesNotContain("PARTIAL");
-            Optional<Instant> reported = new BackupTimestampFiles(data).last();
+            Optional<Instant> reported = new BackupTimestampFiles(data).lastBackupTime();
             assertThat(reported).isPresent();
 
             cluster.stop(1);
@@ -66,7 +66,7 @@ final class NodeFileBackupTest {
             Files.delete(data.resolve("cluster.json"));
             assertThat(backUp(data).err()).contains("PARTIAL");
 
-            assertThat(new BackupTimestampFiles(data).last()).isEqualTo(reported);
+            assertThat(new BackupTimestampFiles(data).lastBackupTime()).isEqualTo(reported);
             assertThat(data).isDirectoryNotContaining("glob:**/backup-re*");
         }
         List<String> listed = run("backup", "--verify", "target").out().lines().toList();

@@ -162,7 +162,7 @@ final class OperatedCluster implements AutoCloseable {
                                 nodes.node(node),
                                 server::status,
                                 List::of,
-                                server::takeOver);
+                                server::adoptConnection);
                 Socket socket = new Socket(loopback, admin.localAddress().getPort())) {
             String request = "GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(UTF_8));

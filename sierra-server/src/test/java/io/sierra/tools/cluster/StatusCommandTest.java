@@ -382,7 +382,7 @@ final class StatusCommandTest {
 
     @Test
     void status_incompatibleNode_isReportedWithMismatchedSetting() {
-        cluster.refusals = List.of("", "its segment.size_bytes is 1048576 and not 268435456", "");
+        cluster.rejections = List.of("", "its segment.size_bytes is 1048576 and not 268435456", "");
 
         CommandLineResult run = status();
 
@@ -419,7 +419,7 @@ final class StatusCommandTest {
         cluster.leaders = List.of(0, -1);
         assertThat(status().out()).contains("keep its data while a partition has no leader");
 
-        cluster.refusals = List.of("the process at 127.0.0.1:17093 is node 0", "", "");
+        cluster.rejections = List.of("the process at 127.0.0.1:17093 is node 0", "", "");
         assertThat(status().out())
                 .startsWith("this node is fenced")
                 .doesNotContain("node 2:", "delete", "no quorum")

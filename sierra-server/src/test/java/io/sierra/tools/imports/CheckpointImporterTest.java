@@ -254,9 +254,9 @@ final class CheckpointImporterTest {
         append(PROCESSOR, "ProcessorChanged", "position.%d=0".formatted(partition));
         exportAndResetServer();
 
-        CommandLineResult refused = run("import");
-        assertThat(refused.exitCode()).isEqualTo(1);
-        assertThat(refused.err())
+        CommandLineResult rejected = run("import");
+        assertThat(rejected.exitCode()).isEqualTo(1);
+        assertThat(rejected.err())
                 .contains(PROCESSOR + " (up to 1 events: Placed)", "--unfinished=START");
         assertThat(states(ORDER)).as("nothing is stored before").isEmpty();
 

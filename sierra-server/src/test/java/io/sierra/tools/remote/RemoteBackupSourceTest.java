@@ -63,7 +63,7 @@ final class RemoteBackupSourceTest {
         long before = System.currentTimeMillis();
         try (RealServer server = new RealServer();
                 RemoteBackupSource store = new RemoteBackupSource(addressOf(server))) {
-            assertThat(store.serverMillis().orElseThrow())
+            assertThat(store.serverTimeMillis().orElseThrow())
                     .isBetween(before - 1_000, System.currentTimeMillis() + 1_000);
         }
     }

@@ -49,7 +49,7 @@ final class BackupCommandsTest {
 
         CommandLineResult made = run("backup", "target", "--dir", "data");
         assertThat(made.exitCode()).isEqualTo(1);
-        assertThat(new BackupTimestampFiles(home.resolve("data")).last()).isEmpty();
+        assertThat(new BackupTimestampFiles(home.resolve("data")).lastBackupTime()).isEmpty();
         assertThat(made.err()).contains("corrupt: " + filled.segment(0, last) + " at offset 64");
         assertThat(run("backup", "--list", "target").out()).contains(", DAMAGED");
         CommandLineResult restored = run("restore", "target", "--dir", "drill");
@@ -164,7 +164,7 @@ final class BackupCommandsTest {
 
         assertThat(run("backup", "target", "--dir", "data").exitCode()).isZero();
 
-        assertThat(new BackupTimestampFiles(home.resolve("data")).last())
+        assertThat(new BackupTimestampFiles(home.resolve("data")).lastBackupTime())
                 .hasValueSatisfying(end -> assertThat(end).isBetween(before, Instant.now()));
     }
 
@@ -178,10 +178,10 @@ final class BackupCommandsTest {
         FilledStoreFixture.flip(copy, 1_000);
         assertThat(run("backup", "target", "--dir", "data", "--skip-checksums").err()).isEmpty();
 
-        CommandLineResult damaged = run("backup", "--verify", "target");
-        assertThat(damaged.exitCode()).isEqualTo(1);
-        assertThat(damaged.out().lines()).hasSize(2).allMatch(line -> line.endsWith(", DAMAGED"));
-        assertThat(damaged.err()).hasLineCount(1).contains(copy + ": SHA-256 should be");
+        CommandLineResult corrupted = run("backup", "--verify", "target");
+        assertThat(corrupted.exitCode()).isEqualTo(1);
+        assertThat(corrupted.out().lines()).hasSize(2).allMatch(line -> line.endsWith(", DAMAGED"));
+        assertThat(corrupted.err()).hasLineCount(1).contains(copy + ": SHA-256 should be");
 
         assertThat(run("backup", "target", "--dir", "data").err()).contains("warning: " + copy);
         CommandLineResult healed = run("backup", "--verify", "target");
@@ -221,7 +221,7 @@ final class BackupCommandsTest {
         }
 
         assertThat(run("backup", "target", "--dir", "data").err()).contains("PARTIAL", "--address");
-        assertThat(new BackupTimestampFiles(home.resolve("data")).last()).isEmpty();
+        assertThat(new BackupTimestampFiles(home.resolve("data")).lastBackupTime()).isEmpty();
         assertThat(run("backup", "--list", "target").out()).contains(", PARTIAL");
         assertThat(run("restore", "target", "--dir", "new", "--drill").err()).contains("PARTIAL");
         assertThat(home.resolve("new/drill")).exists();

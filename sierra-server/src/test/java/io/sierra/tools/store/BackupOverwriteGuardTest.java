@@ -129,13 +129,13 @@ final class BackupOverwriteGuardTest {
             assertThat(fail("backup single" + at(server))).contains("move these backups away");
         }
         assertThat(fail("backup files --dir new")).contains("move these backups away");
-        assertThat(times.last(BackupKind.CONTINUOUS)).isPresent();
-        assertThat(times.last(BackupKind.DIR)).isEmpty();
+        assertThat(times.lastBackupTime(BackupKind.CONTINUOUS)).isPresent();
+        assertThat(times.lastBackupTime(BackupKind.DIR)).isEmpty();
 
         Files.move(home.resolve("files"), home.resolve("old"));
         succeed("backup files --dir new");
-        assertThat(times.last(BackupKind.DIR)).isPresent();
-        assertThat(times.last(BackupKind.ADDRESS)).isEmpty();
+        assertThat(times.lastBackupTime(BackupKind.DIR)).isPresent();
+        assertThat(times.lastBackupTime(BackupKind.ADDRESS)).isEmpty();
     }
 
     @ParameterizedTest
@@ -167,7 +167,7 @@ final class BackupOverwriteGuardTest {
         Files.delete(home.resolve("copy/last-backup-dir"));
         try (BackupTarget own = BackupTarget.open(home.resolve("own"))) {
             new BackupTimestampFiles(home.resolve("copy"))
-                    .record(Instant.parse(own.manifest(Optional.empty()).finishedAt()));
+                    .recordSuccess(Instant.parse(own.manifest(Optional.empty()).finishedAt()));
         }
 
         assertThat(fail("backup files --dir copy")).contains(DRILL);

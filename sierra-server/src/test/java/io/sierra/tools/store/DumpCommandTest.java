@@ -267,11 +267,11 @@ final class DumpCommandTest extends FilledStoreTestBase {
         FilledStoreFixture.flip(filled.segment(bucket, 2), (int) lost + 300);
 
         List<JsonNode> lines = lines(1, "--bucket", "" + bucket, "--segment", "2");
-        JsonNode damage = ofType("damage", lines).getFirst();
+        JsonNode corruption = ofType("damage", lines).getFirst();
         assertThat(ofType("damage", lines)).hasSize(1);
-        assertThat(damage.at("/offset").asLong()).isEqualTo(lost);
-        assertThat(damage.at("/end").asLong()).isEqualTo(next);
-        assertThat(damage.at("/last_log_index")).isEqualTo(frames.get(3).at("/log_index"));
+        assertThat(corruption.at("/offset").asLong()).isEqualTo(lost);
+        assertThat(corruption.at("/end").asLong()).isEqualTo(next);
+        assertThat(corruption.at("/last_log_index")).isEqualTo(frames.get(3).at("/log_index"));
         assertThat(ofType("frame", lines)).hasSize(frames.size() - 1);
         assertThat(ofType("damage", lines(1, "--partition", "" + partition))).hasSize(1);
         assertThat(run("--bucket", "" + bucket).out())

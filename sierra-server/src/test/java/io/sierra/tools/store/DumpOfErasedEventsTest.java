@@ -65,13 +65,14 @@ final class DumpOfErasedEventsTest {
 
     private static void stage(
             BucketStore bucket, PartitionKey key, List<NewEvent> events, long term) {
-        assertThat(bucket.stage(key, events, term, 0)).isInstanceOf(AppendResult.Appended.class);
+        assertThat(bucket.stageAppend(key, events, term, 0))
+                .isInstanceOf(AppendResult.Appended.class);
     }
 
     private static void sync(BucketStore bucket) throws IOException {
         bucket.write();
         bucket.sync();
-        bucket.drainStaged((_, _) -> {});
+        bucket.drainStagedLogEnds((_, _) -> {});
     }
 
     private EventStore openReplica(String name) throws IOException {
@@ -127,10 +128,10 @@ final class DumpOfErasedEventsTest {
             while (store.engine().bucket(0).status().segments() < 2) {
                 store.append(KEY, event(OTHER, new byte[10_000]));
             }
-            while (store.engine().bucket(0).finishedSegments() == 0) {
+            while (store.engine().bucket(0).fullyIndexedSegmentCount() == 0) {
                 PollingSupport.pause();
             }
-            archiver.moveWhatIsDue();
+            archiver.archiveDueSegments();
             store.erase(USER, 0, 0);
         }
         Path archived = Files.readSymbolicLink(home.resolve(FILE));
@@ -204,19 +205,19 @@ final class DumpOfErasedEventsTest {
             stage(replica, KEY, event(USER, "secret".getBytes(UTF_8)), 1);
             sync(replica);
             if (isSealed) {
-                replica.endSegmentSoon(0);
+                replica.requestSegmentRoll(0);
                 replica.runMaintenance();
                 sync(replica);
                 assertThat(replica.status().segments()).isEqualTo(2);
             }
             BucketStore leader = newLeader.engine().bucket(0);
             List<EncodedEntry> entries = new ArrayList<>();
-            leader.onAppended(entries::add);
+            leader.setAppendListener(entries::add);
             stage(leader, KEY, event(OTHER, "public".getBytes(UTF_8)), 2);
             stage(leader, KEY, event(USER, "secret".getBytes(UTF_8)), 2);
             byte[] tombstone = ErasurePayloads.of(USER, KEY, 0, 0, 1, 1);
             if (erases) {
-                stage(leader, Tombstone.keyOf(0), event(Tombstone.STREAM, tombstone), 2);
+                stage(leader, Tombstone.partitionKeyOf(0), event(Tombstone.STREAM, tombstone), 2);
             }
             assertThat(entries).allMatch(replica.replicatedLogs()::append);
             sync(replica);

@@ -46,7 +46,7 @@ final class ForeignFilesCommandsTest {
         assertThat(countRecoveredFiles()).as("files that fsck recovered").isEqualTo(recoveredFiles);
         for (Path path : walk()) {
             if (path.equals(home)
-                    || OsGeneratedFileFilter.isForeignKey(home.relativize(path).toString())) {
+                    || OsGeneratedFileFilter.isOsGeneratedKey(home.relativize(path).toString())) {
                 continue;
             }
             Files.writeString(path.resolveSibling("._" + path.getFileName()), "attributes");

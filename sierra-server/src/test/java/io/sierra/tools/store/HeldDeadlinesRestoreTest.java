@@ -78,7 +78,7 @@ final class HeldDeadlinesRestoreTest {
     private boolean holdsDeadlinesAtStart() throws IOException {
         try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("new"));
                 RespClient client = new RespClient(server.address())) {
-            boolean holds = server.node().restoreState().holdsDeadlines();
+            boolean holds = server.node().restoreState().areOldDeadlinesPaused();
             assertThat(client.call("ERESTORE", "DEADLINES")).startsWith("+OK");
             return holds;
         }

@@ -72,13 +72,13 @@ final class ReindexCommandTest extends FilledStoreTestBase {
     @Test
     void corruptLog_isReportedAndLeftUnchanged() throws IOException {
         FilledStoreFixture.flip(filled.segment(0, 2), 5_000);
-        byte[] damaged = Files.readAllBytes(filled.segment(0, 2));
+        byte[] corrupted = Files.readAllBytes(filled.segment(0, 2));
 
         CommandLineResult reindexed = runOnStore("reindex");
         assertThat(reindexed.exitCode()).isEqualTo(1);
         assertThat(reindexed.err())
                 .containsPattern("(?m)^partition \\d is offline: .*0000000002/data.evts");
-        assertThat(filled.segment(0, 2)).hasBinaryContent(damaged);
+        assertThat(filled.segment(0, 2)).hasBinaryContent(corrupted);
 
         FilledStoreFixture.flip(filled.segment(0, 2), 5_000);
         assertThat(runOnStore("reindex").exitCode()).isZero();

@@ -51,7 +51,7 @@ final class RepairCommandTest {
     @Test
     void withoutYesOption_printsPlanAndChangesNothing() throws IOException {
         small.corrupt();
-        byte[] damaged = Files.readAllBytes(small.firstSegment());
+        byte[] corrupted = Files.readAllBytes(small.firstSegment());
         CommandLineResult repair = run("repair", "--from", target);
 
         assertThat(repair.exitCode()).isEqualTo(1);
@@ -62,7 +62,7 @@ final class RepairCommandTest {
                                 + ", offsets ")
                 .contains("/target/segments/00000/0000000000-", "nothing is lost\n")
                 .endsWith("nothing was changed\n");
-        assertThat(Files.readAllBytes(small.firstSegment())).isEqualTo(damaged);
+        assertThat(Files.readAllBytes(small.firstSegment())).isEqualTo(corrupted);
         assertThat(repairDirectories()).isEmpty();
     }
 
@@ -93,7 +93,7 @@ final class RepairCommandTest {
     @Test
     void withYesOption_repairsStoreAndKeepsReplacedFiles() throws IOException {
         small.corrupt();
-        byte[] damaged = Files.readAllBytes(small.firstSegment());
+        byte[] corrupted = Files.readAllBytes(small.firstSegment());
         CommandLineResult repair = run("repair", "--from", target, "--yes");
 
         assertThat(repair.out()).contains("no damage: 2 buckets, ", " 60 events, 7 streams, ");
@@ -103,7 +103,7 @@ final class RepairCommandTest {
         assertThat(
                         Files.readAllBytes(
                                 side.resolve(small.directory().relativize(small.firstSegment()))))
-                .isEqualTo(damaged);
+                .isEqualTo(corrupted);
         assertThat(side.resolve("report.txt")).content().endsWith("nothing is lost\n");
         assertThat(run("verify").exitCode()).isZero();
         try (EventStore store = small.open()) {

@@ -147,7 +147,7 @@ final class ScrubOfOpenSegmentTest {
             assertThat(server.node().storeStatus().scrubStatus().lastFinding())
                     .contains("is missing");
             Command.Append append = new Command.Append(KEY, NewEvent.of("order", "Changed", ""));
-            assertThat(BlockingAppend.to(server.node(), append))
+            assertThat(BlockingAppend.append(server.node(), append))
                     .isInstanceOf(AppendResult.Refused.class);
         }
     }

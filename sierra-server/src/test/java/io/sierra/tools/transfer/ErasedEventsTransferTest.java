@@ -365,7 +365,7 @@ final class ErasedEventsTransferTest {
             assertThat(
                             store.engine()
                                     .reader()
-                                    .generationStart(
+                                    .generationStartVersion(
                                             stream, store.partitionKeyOf(stream), Long.MAX_VALUE))
                     .isEqualTo(5);
         }
@@ -412,7 +412,7 @@ final class ErasedEventsTransferTest {
             store();
             ask("ETRIM", STREAM, "KEEP", "1");
 
-            EventBackup.Cut later = source.cutAgain();
+            EventBackup.Cut later = source.takeNewCut();
 
             assertThat(later.ends()).containsOnlyOnce(6L);
             assertThat(later.features()).contains(FormatFeatures.EXPIRED);

@@ -176,7 +176,7 @@ final class FakeServer implements AutoCloseable {
                         stream,
                         version,
                         name,
-                        TimeParser.millisOf(string(options, "TIMESTAMP", "77")),
+                        TimeParser.parseMillis(string(options, "TIMESTAMP", "77")),
                         options.getOrDefault("PAYLOAD", new byte[0]),
                         options.getOrDefault("METADATA", new byte[0]));
         for (StoredEvent stored : events) {

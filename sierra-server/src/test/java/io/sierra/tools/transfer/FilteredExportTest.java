@@ -200,10 +200,10 @@ final class FilteredExportTest {
                             new ArchiveOptions(archive.toString(), Duration.ZERO),
                             InstantSource.system(),
                             new ArchiveGracePeriod(Duration.ZERO, System::nanoTime));
-            while (!store.engine().bucket(0).archive().has(0)) {
+            while (!store.engine().bucket(0).archiver().isArchived(0)) {
                 LockSupport.parkNanos(
                         Duration.ofMillis(10).toNanos()); // until the segment is listed
-                archiver.moveWhatIsDue();
+                archiver.archiveDueSegments();
             }
         }
         return archive;

@@ -121,7 +121,7 @@ final class ImportPartitionKeyTest {
         String stream = "{merged}";
         UUID oldKey = PartitionKeyRule.NAME.keyOf(StreamId.of(stream)).toUuid();
         String payload = "'payload':'%s',";
-        String key = "'partition_key':'%s',".formatted(Tombstone.keyOf(2));
+        String key = "'partition_key':'%s',".formatted(Tombstone.partitionKeyOf(2));
         Path file =
                 write(
                         line(stream, oldKey, payload.formatted("a") + position(1, 0)),

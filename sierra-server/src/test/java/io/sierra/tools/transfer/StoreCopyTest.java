@@ -42,7 +42,7 @@ final class StoreCopyTest {
             Pattern.compile("--(renumber|keep-deleted|erase|without-policies|without-groups)");
 
     private static final Pattern COMMAND = Pattern.compile("  (ETRIM|ELATER|ERETAIN|XGROUP) .*");
-    private static final int MAX_REFUSALS = 6;
+    private static final int MAX_REJECTIONS = 6;
 
     @TempDir private Path directory;
     private TransferServerFixture source;
@@ -187,7 +187,7 @@ final class StoreCopyTest {
 
     private void importFollowingAdvice(Path file) throws IOException {
         Set<String> options = new TreeSet<>();
-        for (int refusals = 0; ; refusals++) {
+        for (int rejections = 0; ; rejections++) {
             List<Object> before = contentsOfTarget();
             CommandLineResult run = target.importFrom(file, options.toArray(String[]::new));
             history.append("import ").append(options).append(": ").append(run.err());
@@ -196,7 +196,7 @@ final class StoreCopyTest {
                 runCommandsIn(run);
                 return;
             }
-            assertThat(refusals).as("refusals in:%n%s", history).isLessThan(MAX_REFUSALS);
+            assertThat(rejections).as("refusals in:%n%s", history).isLessThan(MAX_REJECTIONS);
             assertThat(contentsOfTarget()).as("after a refusal in:%n%s", history).isEqualTo(before);
             List<String> offered =
                     OPTION.matcher(run.err()).results().map(MatchResult::group).toList();

@@ -163,7 +163,7 @@ final class TransferServerFixture implements AutoCloseable {
             byte[] metadata =
                     snapshots.getLast().get("metadata").text().getBytes(StandardCharsets.UTF_8);
             long covered =
-                    Objects.requireNonNull(SnapshotStreamNaming.headerOf(metadata))
+                    Objects.requireNonNull(SnapshotStreamNaming.parseHeader(metadata))
                             .coveredVersion();
             if (begins == 0 || covered >= begins) {
                 version = covered;

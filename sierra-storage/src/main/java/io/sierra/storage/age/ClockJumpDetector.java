@@ -52,7 +52,7 @@ public final class ClockJumpDetector {
      *
      * @param segments the segment count of each bucket at that time
      */
-    public static void noteLook(Device device, Instant time, List<Integer> segments)
+    public static void recordCheckTime(Device device, Instant time, List<Integer> segments)
             throws IOException {
         new ClockStateFile(time.toEpochMilli(), /* jumpMillis= */ 0, segments, List.of())
                 .write(device);
@@ -110,7 +110,7 @@ public final class ClockJumpDetector {
                 // untrusted.
                 known =
                         new ClockStateFile(
-                                0, 0, ClockStateFile.none(bucketCount).segments(), List.of());
+                                0, 0, ClockStateFile.initial(bucketCount).segments(), List.of());
             }
             state = known;
         }
@@ -150,7 +150,8 @@ public final class ClockJumpDetector {
      *     created now
      * @throws IllegalArgumentException if the clock is more than a day from {@code operatorMillis}
      */
-    public synchronized void confirm(long operatorMillis, boolean wasWrong) throws IOException {
+    public synchronized void confirmClock(long operatorMillis, boolean wasWrong)
+            throws IOException {
         ClockStateFile last = check();
         long now = last.checkedMillis();
         if (Math.abs(now - operatorMillis) > MAX_STEP.toMillis()) {

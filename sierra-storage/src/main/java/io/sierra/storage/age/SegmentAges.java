@@ -97,10 +97,10 @@ public final class SegmentAges {
     private static int segmentsOf(Bucket bucket) {
         return bucket.state() instanceof Bucket.Open(BucketStore open)
                 ? open.status().segments()
-                : bucket.recoveredSegments();
+                : bucket.recoveredSegmentCount();
     }
 
-    public ClockJumpDetector watch() {
+    public ClockJumpDetector clockJumpDetector() {
         return watch;
     }
 
@@ -110,15 +110,15 @@ public final class SegmentAges {
      *
      * @return the current time in milliseconds since the Unix epoch
      */
-    public long look() throws IOException {
+    public long checkClockAndRollSegments() throws IOException {
         long now = watch.check().checkedMillis();
         for (Bucket bucket : store.buckets()) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
-                SegmentId last = open.archive().segment(segmentsOf(bucket) - 1);
+                SegmentId last = open.archiver().segmentId(segmentsOf(bucket) - 1);
                 Long createdMillis = headerMillis(last);
                 long age = createdMillis == null ? 0 : Math.abs(now - createdMillis);
                 if (age >= MAX_EMPTY_MILLIS || (age >= DAY_MILLIS && hasEvents(open, last))) {
-                    open.endSegmentSoon(last.segmentNumber());
+                    open.requestSegmentRoll(last.segmentNumber());
                 }
             }
         }
@@ -131,7 +131,7 @@ public final class SegmentAges {
             return false;
         }
         for (int id : store.partitioning().partitionsOf(bucket.bucketId())) {
-            if (bucket.watermark(id).end() > endIn(positions, id)) {
+            if (bucket.watermark(id).endSequence() > endIn(positions, id)) {
                 return true;
             }
         }
@@ -139,7 +139,7 @@ public final class SegmentAges {
     }
 
     /** Returns the sequence below which events have this age; 0 if the clock is untrusted. */
-    public long agedEnd(int partitionId, Duration age) throws IOException {
+    public long endSequenceOlderThan(int partitionId, Duration age) throws IOException {
         ClockStateFile state = watch.check();
         if (state.jumpMillis() != 0 || store.failureOf(partitionId) != null) {
             return 0;
@@ -173,9 +173,12 @@ public final class SegmentAges {
         }
         SegmentStart newest = known.newest;
         for (int number = known.segments; number < segments; number++) {
-            SegmentId segment = bucket.archive().segment(number);
+            SegmentId segment = bucket.archiver().segmentId(number);
             Long header = headerMillis(segment);
-            long millis = header == null ? Long.MAX_VALUE : state.beginOf(bucketId, number, header);
+            long millis =
+                    header == null
+                            ? Long.MAX_VALUE
+                            : state.segmentCreationMillis(bucketId, number, header);
             if (header == null || millis > state.checkedMillis()) {
                 continue; // may count later, so the history ends here
             }

@@ -22,9 +22,9 @@ public final class AppendResultDispatcher {
 
     /** Delivers a result. The sink may defer processing it until the next {@link #flush}. */
     @SuppressWarnings("ReferenceEquality") // checked for every append; equals would be slower
-    public void answer(AppendRequest request, AppendResult result) {
+    public void dispatch(AppendRequest request, AppendResult result) {
         AppendSink sink = request.sink();
-        sink.completed(request, result);
+        sink.onCompleted(request, result);
         if (sink != lastSink && !sinks.contains(sink)) {
             sinks.add(sink);
         }

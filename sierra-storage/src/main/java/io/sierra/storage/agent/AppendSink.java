@@ -6,7 +6,7 @@ import io.sierra.protocol.reply.AppendResult;
 public interface AppendSink {
 
     /** Receives the result of a request. Called exactly once for each accepted request. */
-    void completed(AppendRequest request, AppendResult result);
+    void onCompleted(AppendRequest request, AppendResult result);
 
     /** Called after the last result of a batch, so that the sink can wake waiting callers. */
     void flush();

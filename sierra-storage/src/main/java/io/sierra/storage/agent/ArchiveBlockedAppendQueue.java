@@ -42,12 +42,12 @@ final class ArchiveBlockedAppendQueue {
      * slice is used up, the next call starts with the next queue.
      */
     void retry(Predicate<AppendRequest> attempt, TimeSlice slice) {
-        for (int left = queues.size(); left > 0 && slice.allowsNext(); left--) {
+        for (int left = queues.size(); left > 0 && slice.hasTimeLeft(); left--) {
             Key key = queues.firstEntry().getKey();
             Queue<AppendRequest> queue = queues.firstEntry().getValue();
             while (attempt.test(queue.element())) {
                 queue.remove();
-                if (queue.isEmpty() || !slice.allowsNext()) {
+                if (queue.isEmpty() || !slice.hasTimeLeft()) {
                     break;
                 }
             }

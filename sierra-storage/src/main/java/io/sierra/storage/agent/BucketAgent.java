@@ -125,12 +125,12 @@ public final class BucketAgent implements Runnable {
             return new Failure.ShuttingDown();
         }
         Bucket bucket = batchOf(request).bucket();
-        bucket.backPressure().increment(Cause.WRITER_QUEUE);
+        bucket.backPressureCounts().increment(Cause.WRITER_QUEUE);
         return new Failure.MailboxFull(bucket.bucketId());
     }
 
     /** Runs maintenance ahead of later appends. Any thread, but not after {@link #close}. */
-    public CompletableFuture<Void> look() {
+    public CompletableFuture<Void> runMaintenance() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         mailbox.execute(() -> {
             try {
@@ -143,12 +143,12 @@ public final class BucketAgent implements Runnable {
     }
 
     /** Returns the number of queued appends. Any thread. */
-    public int queued() {
+    public int queuedAppendCount() {
         return mailbox.size();
     }
 
     /** Returns true if an append waits for cold storage, so {@link #doWork} must run again soon. */
-    public boolean waitsForArchive() {
+    public boolean isWaitingForColdStorage() {
         return !archiveWaits.isEmpty();
     }
 
@@ -218,7 +218,7 @@ public final class BucketAgent implements Runnable {
 
     private int runTasks(TimeSlice slice) {
         int tasks = 0;
-        slice.renew();
+        slice.restart();
         while (tasks < TASK_LIMIT && mailbox.runTask(slice)) {
             tasks++;
         }
@@ -231,7 +231,9 @@ public final class BucketAgent implements Runnable {
         for (int i = 0; i < batches.size(); i++) {
             BucketWriteBatch batch = batches.get(i);
             if (batch.bucket().state() instanceof Bucket.Open
-                    && batch.bucket().deadlines().isRoundDue(nowNanos, !mailbox.isEmpty())) {
+                    && batch.bucket()
+                            .deadlineScheduler()
+                            .isRoundDue(nowNanos, !mailbox.isEmpty())) {
                 try {
                     batch.hasFired = batch.store().fireDeadlines(nowNanos, _ -> leader(), slice);
                 } catch (RuntimeException | Error e) {
@@ -245,15 +247,15 @@ public final class BucketAgent implements Runnable {
 
     private static long nanosUntilDeadlines(Bucket bucket, long nowNanos) {
         return bucket.state() instanceof Bucket.Open
-                ? bucket.deadlines().nanosUntilRound(nowNanos)
+                ? bucket.deadlineScheduler().nanosUntilNextRound(nowNanos)
                 : Long.MAX_VALUE;
     }
 
     /** Drains and stages requests in small groups, prefetching for each group. */
     private int drainMailbox(TimeSlice slice) {
         int drained = 0;
-        slice.renew();
-        while (!slice.isUsedUp()
+        slice.restart();
+        while (!slice.isExhausted()
                 && mailbox.peek(
                         group, Math.min(BucketStore.PREFETCH_GROUP, DRAIN_LIMIT - drained))) {
             if (group.size() > 1) {
@@ -297,11 +299,11 @@ public final class BucketAgent implements Runnable {
         try {
             AppendResult result = BucketStore.WAITS_FOR_ARCHIVE;
             if (archiveWaits.holdsBack(request)) {
-                store.readAheadFor(request, nowMillis);
+                store.prefetchFromColdStorage(request, nowMillis);
             } else {
-                result = store.stage(request, leader());
+                result = store.stageAppend(request, leader());
             }
-            if (BucketStore.waitsForArchive(result)) {
+            if (BucketStore.isWaitingForColdStorage(result)) {
                 archiveWaits.add(request);
             }
             request.staged = result;
@@ -311,7 +313,8 @@ public final class BucketAgent implements Runnable {
     }
 
     private BucketStore.Leader leader() {
-        return new BucketStore.Leader(BucketStore.ALONE_TERM, nowMillis, /* refusesNew= */ null);
+        return new BucketStore.Leader(
+                BucketStore.ALONE_TERM, nowMillis, /* newAppendRejection= */ null);
     }
 
     /** Retries the appends that wait for cold storage. Returns how many joined a batch. */
@@ -320,17 +323,17 @@ public final class BucketAgent implements Runnable {
             return 0; // after an error, a waiting append may still be linked into its old batch
         }
         int[] staged = {0};
-        slice.renew();
+        slice.restart();
         archiveWaits.retry(
                 request -> {
                     BucketWriteBatch batch = batchOf(request);
                     request.staged = null;
                     try {
-                        request.staged = batch.store().stage(request, leader());
+                        request.staged = batch.store().stageAppend(request, leader());
                     } catch (RuntimeException | Error e) {
                         fail(batch.store(), e);
                     }
-                    if (BucketStore.waitsForArchive(request.staged)) {
+                    if (BucketStore.isWaitingForColdStorage(request.staged)) {
                         return false;
                     }
                     batch.add(request);
@@ -352,7 +355,7 @@ public final class BucketAgent implements Runnable {
             if (options.syncPolicy == SyncPolicy.ALWAYS) {
                 store.sync();
             }
-            store.drainStaged(store::confirm);
+            store.drainStagedLogEnds(store::commit);
             store.endBatch();
         } catch (IOException e) {
             // The bucket has recorded and logged the error; failure() supplies the batch's result.
@@ -386,13 +389,13 @@ public final class BucketAgent implements Runnable {
             durableEndNoted =
                     batches.stream()
                             .allMatch(batch -> batch.bucket().state() instanceof Bucket.Open);
-            forEachBucket(BucketStore::noteDurableEnd);
+            forEachBucket(BucketStore::writeDurableEndMarker);
         }
     }
 
     /** Runs maintenance. To spare the heap, embedded stores do so only with tombstones. */
     private void maintain(BucketStore store) throws IOException {
-        if (!options.isEmbedded || store.hasErasures()) {
+        if (!options.isEmbedded || store.hasPendingTombstones()) {
             store.runMaintenance();
         }
     }

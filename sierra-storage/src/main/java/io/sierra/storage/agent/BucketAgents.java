@@ -42,7 +42,7 @@ public final class BucketAgents {
     }
 
     /** Returns the largest agent count up to {@code limit} that divides the bucket count. */
-    public static int sharing(int buckets, int limit) {
+    public static int balancedThreadCount(int buckets, int limit) {
         int count = Math.min(limit, buckets);
         while (buckets % count != 0) {
             count--;
@@ -54,7 +54,7 @@ public final class BucketAgents {
      * Returns the best agent count for a number of processors. More agents would sync smaller
      * batches more often, and take processors from the callers.
      */
-    public static int suiting(int processors) {
+    public static int defaultThreadCount(int processors) {
         return Math.max(1, processors / 2);
     }
 
@@ -63,14 +63,14 @@ public final class BucketAgents {
     }
 
     /** Returns the agent that owns the bucket. */
-    public BucketAgent of(int bucketId) {
+    public BucketAgent agentFor(int bucketId) {
         return agents.get(bucketId % agents.size());
     }
 
     /** Queues an append with its bucket's agent, see {@link BucketAgent#offer}. */
     public @Nullable Failure offer(AppendRequest request) {
         int partitionId = partitioning.partitionOf(request.partitionKey());
-        return of(partitioning.bucketOf(partitionId)).offer(request);
+        return agentFor(partitioning.bucketOf(partitionId)).offer(request);
     }
 
     /** Closes all agents, see {@link BucketAgent#close}. */

@@ -66,8 +66,8 @@ final class BucketWriteBatch {
             first = request.next;
             last = first == null ? null : last;
             request.next = null;
-            if (!BucketStore.waitsForArchive(request.staged)) {
-                sinks.answer(request, result);
+            if (!BucketStore.isWaitingForColdStorage(request.staged)) {
+                sinks.dispatch(request, result);
             }
         }
         sinks.flush();
@@ -76,14 +76,14 @@ final class BucketWriteBatch {
     private AppendResult answerTo(AppendRequest request) {
         BucketStore store = store();
         AppendResult staged = request.staged;
-        if (staged != null && store.failure() == null && !store.waitsForRoom()) {
+        if (staged != null && store.failure() == null && !store.isWaitingForDiskSpace()) {
             return staged;
         }
         try {
             if (store.failure() != null) {
-                return store.writeFailed();
+                return store.writeFailureResult();
             }
-            return staged == null ? unfinished : store.answerWithoutRoom(staged);
+            return staged == null ? unfinished : store.diskFullResult(staged);
         } catch (OutOfMemoryError | LinkageError _) {
             return unfinished;
         }

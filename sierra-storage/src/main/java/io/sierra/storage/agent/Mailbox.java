@@ -99,7 +99,7 @@ public final class Mailbox {
     public int drain(Consumer<AppendRequest> consumer, int limit, TimeSlice slice) {
         int count = 0;
         try {
-            while (count < limit && oldest() != null && slice.allowsNext()) {
+            while (count < limit && oldest() != null && slice.hasTimeLeft()) {
                 count++;
                 consumer.accept(Objects.requireNonNull(poll()));
             }
@@ -177,7 +177,7 @@ public final class Mailbox {
 
     /** Runs the next task, unless there is none or the slice is used up. Owner only. */
     public boolean runTask(TimeSlice slice) {
-        return !tasks.isEmpty() && slice.allowsNext() && runTasks(1) > 0;
+        return !tasks.isEmpty() && slice.hasTimeLeft() && runTasks(1) > 0;
     }
 
     /** Returns true if no request or task is queued. Owner only. */

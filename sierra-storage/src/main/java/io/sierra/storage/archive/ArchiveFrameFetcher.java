@@ -91,8 +91,8 @@ public final class ArchiveFrameFetcher implements ArchivedFrameAvailability {
     }
 
     @Override
-    public boolean areIn(int segmentNumber) {
-        return archive.has(segmentNumber);
+    public boolean isArchived(int segmentNumber) {
+        return archive.isArchived(segmentNumber);
     }
 
     /** See {@link BucketReader#reportUnreadable}. Any thread. */
@@ -101,13 +101,13 @@ public final class ArchiveFrameFetcher implements ArchivedFrameAvailability {
     }
 
     /** Returns the highest archived segment number plus one, or 0 if none is archived. */
-    public int end() {
+    public int archivedSegmentsEnd() {
         return archive.end();
     }
 
     @Override
-    public void requireAtHand(long location) throws IOException {
-        if (!areIn(FrameLocation.segmentNumber(location))) {
+    public void requireAvailableLocally(long location) throws IOException {
+        if (!isArchived(FrameLocation.segmentNumber(location))) {
             return;
         }
         CompletableFuture<Outcome> read = frames.get(location);
@@ -157,7 +157,7 @@ public final class ArchiveFrameFetcher implements ArchivedFrameAvailability {
                 submit(() -> {
                     try (FrameCursor cursor = reader.cursor()) {
                         MappedPageGuard.read(() ->
-                                cursor.moveToUnlessGone(location)
+                                cursor.moveToUnlessCompacted(location)
                                         != null); // the checksum faults in every page
                         return new Outcome(System.nanoTime(), /* failure= */ null);
                     } catch (IOException e) {
@@ -175,7 +175,7 @@ public final class ArchiveFrameFetcher implements ArchivedFrameAvailability {
     }
 
     /** Opens a cursor for a background thread, which may wait for cold storage. */
-    public FrameCursor cursor() {
+    public FrameCursor openCursor() {
         return reader.cursor();
     }
 

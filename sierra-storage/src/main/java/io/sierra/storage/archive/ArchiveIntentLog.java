@@ -41,12 +41,12 @@ public final class ArchiveIntentLog {
     }
 
     /** Writes a note for the segment's archived file, if any. Call before replacing the link. */
-    public static void beforeReplacing(Device device, SegmentId segment) throws IOException {
-        beforeDeleting(device, segment, segment.dataFile());
+    public static void recordReplaceIntent(Device device, SegmentId segment) throws IOException {
+        recordDeleteIntent(device, segment, segment.dataFile());
     }
 
-    /** Like {@link #beforeReplacing}, for a former data file of the segment. */
-    public static void beforeDeleting(Device device, SegmentId segment, String path)
+    /** Like {@link #recordReplaceIntent}, for a former data file of the segment. */
+    public static void recordDeleteIntent(Device device, SegmentId segment, String path)
             throws IOException {
         Optional<String> target = device.linkTarget(path);
         if (target.isPresent()) {
@@ -67,7 +67,7 @@ public final class ArchiveIntentLog {
     }
 
     /** Returns the archived files for which the segment has notes. */
-    public static List<ArchivedSegmentFile> of(Device device, SegmentId segment)
+    public static List<ArchivedSegmentFile> pendingFilesOf(Device device, SegmentId segment)
             throws IOException {
         return read(device, directoryOf(segment.bucketId()), prefixOf(segment));
     }

@@ -28,11 +28,11 @@ public final class ArchiveOwnerFile {
         if (!Files.isRegularFile(file)) {
             return Optional.empty();
         }
-        return ownerIn(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+        return parseOwner(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
     }
 
     /** Returns the data directory that the contents of an owner file name. */
-    public static Optional<Path> ownerIn(String contents) {
+    public static Optional<Path> parseOwner(String contents) {
         Matcher text = TEXT.matcher(contents);
         return text.matches() ? Optional.of(Path.of(text.group(1))) : Optional.empty();
     }

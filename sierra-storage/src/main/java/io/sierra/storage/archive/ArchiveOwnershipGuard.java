@@ -24,7 +24,7 @@ final class ArchiveOwnershipGuard {
 
     /** Returns the contents of the owner file that identifies the given store. */
     static String of(Device store) throws IOException {
-        return store.identityOf(ArchiveOwnerFile.IDENTIFIED) + "\n";
+        return store.directoryIdentityOf(ArchiveOwnerFile.IDENTIFIED) + "\n";
     }
 
     /**
@@ -60,18 +60,19 @@ final class ArchiveOwnershipGuard {
 
     private static boolean hasMovedBeforeStart(Device store, Device directory, String owner)
             throws IOException {
-        return ArchiveOwnershipTransferMarker.isIn(directory)
-                && ArchiveOwnershipTransferMarker.mayClaim(store)
+        return ArchiveOwnershipTransferMarker.existsIn(directory)
+                && ArchiveOwnershipTransferMarker.mayClaimOwnership(store)
                 && !isInPlace(store, owner);
     }
 
     /** Returns true if the owner still has its recorded path, so that the store is a copy. */
     private static boolean isInPlace(Device store, String owner) throws IOException {
-        Optional<Path> path = ArchiveOwnerFile.ownerIn(owner);
+        Optional<Path> path = ArchiveOwnerFile.parseOwner(owner);
         try {
             // The real path differs if a move has left a symbolic link.
             return path.isPresent()
-                    && isOwner(store.outside(path.get().toRealPath().toString()), owner);
+                    && isOwner(
+                            store.openExternalDirectory(path.get().toRealPath().toString()), owner);
         } catch (NoSuchFileException | AccessDeniedException _) {
             return false; // root may have restored into a directory that no server can use
         }

@@ -37,14 +37,14 @@ public final class ArchiveOwnershipTransferMarker {
     }
 
     /** Records the place of the first start, without accessing cold storage. */
-    public static void onStart(Device store) throws IOException {
+    public static void recordFirstStartup(Device store) throws IOException {
         if (isBeforeFirstStart(store)) {
             AtomicFile.write(store, FIRST_START, identityOf(store));
         }
     }
 
     /** Returns true if a restored directory has not started yet, or has not moved since. */
-    public static boolean mayClaim(Device store) throws IOException {
+    public static boolean mayClaimOwnership(Device store) throws IOException {
         return isBeforeFirstStart(store) || hasRecorded(store, identityOf(store));
     }
 
@@ -58,15 +58,16 @@ public final class ArchiveOwnershipTransferMarker {
     }
 
     private static byte[] identityOf(Device store) throws IOException {
-        return store.identityOf(ArchiveOwnerFile.IDENTIFIED).getBytes(StandardCharsets.UTF_8);
+        return store.directoryIdentityOf(ArchiveOwnerFile.IDENTIFIED)
+                .getBytes(StandardCharsets.UTF_8);
     }
 
-    public static boolean isIn(Device directory) throws IOException {
+    public static boolean existsIn(Device directory) throws IOException {
         return directory.exists(NAME);
     }
 
     public static void remove(Device directory) throws IOException {
-        if (isIn(directory)) {
+        if (existsIn(directory)) {
             directory.delete(NAME);
             directory.syncDirectory("");
         }

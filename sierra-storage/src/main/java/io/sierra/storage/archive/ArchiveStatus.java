@@ -33,7 +33,7 @@ public record ArchiveStatus(
         return directory.isEmpty() ? "off" : dueSegments > 0 ? "moving" : "ok";
     }
 
-    public ArchiveStatus with(String newProblem) {
+    public ArchiveStatus withProblem(String newProblem) {
         return new ArchiveStatus(
                 directory,
                 archivedSegments,
@@ -44,7 +44,7 @@ public record ArchiveStatus(
                 newProblem);
     }
 
-    public ArchiveStatus withDue(int segments) {
+    public ArchiveStatus withDueSegments(int segments) {
         return new ArchiveStatus(
                 directory,
                 archivedSegments,

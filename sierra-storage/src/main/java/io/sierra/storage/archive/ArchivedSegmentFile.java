@@ -78,7 +78,7 @@ record ArchivedSegmentFile(String target) {
 
     /** Opens this file's directory. Throws on an empty mount point, which only hides files. */
     private Device directory(Device store) throws IOException {
-        return store.outside(directoryPath());
+        return store.openExternalDirectory(directoryPath());
     }
 
     /** Keeps other accounts out of this file's directory, unless an operator has named it. */
@@ -128,7 +128,7 @@ record ArchivedSegmentFile(String target) {
         long length = source.size();
         try (Arena arena = Arena.ofShared();
                 DeviceFile opened = directory(store).openUncachedForReading(name())) {
-            DeviceFile copy = opened.stored();
+            DeviceFile copy = opened.physicalFile();
             ByteBuffer ours = newChunk(arena);
             ByteBuffer theirs = newChunk(arena);
             boolean isSame = copy.size() == length;
@@ -151,7 +151,7 @@ record ArchivedSegmentFile(String target) {
     void probe(Device store, SegmentId segment) throws IOException {
         try (Arena arena = Arena.ofShared();
                 DeviceFile opened = store.openUncachedForReading(segment.dataFile())) {
-            DeviceFile file = opened.stored();
+            DeviceFile file = opened.physicalFile();
             if (lengthBytes() > 0 && file.size() != lengthBytes()) {
                 throw new IOException(
                         "%s has %d bytes instead of %d"
@@ -202,7 +202,7 @@ record ArchivedSegmentFile(String target) {
      */
     void bindOwner(Device store, String remedy) throws IOException {
         Device directory = directory(store);
-        if (ArchiveOwnershipTransferMarker.isIn(directory)) {
+        if (ArchiveOwnershipTransferMarker.existsIn(directory)) {
             requireOwner(store, remedy);
             ArchiveOwnershipTransferMarker.remove(directory);
         }

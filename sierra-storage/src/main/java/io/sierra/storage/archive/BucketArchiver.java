@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The grace period is for mounts that acknowledge a write before they have uploaded it.
  *
- * <p>Code that replaces a link first {@linkplain ArchiveIntentLog#beforeReplacing notes} its
+ * <p>Code that replaces a link first {@linkplain ArchiveIntentLog#recordReplaceIntent notes} its
  * target. The target is then deleted like any other noted file, and only by its {@link
  * ArchiveOwnershipGuard}.
  */
@@ -68,7 +68,7 @@ public final class BucketArchiver {
     private final ColdStorageStallDetector stalls =
             new ColdStorageStallDetector(() -> timing().nowNanos());
 
-    /** The segment at which {@link #probeNext} continues. Confined to the probing thread. */
+    /** The segment at which {@link #probeNextFile} continues. Confined to the probing thread. */
     private int nextToProbe;
 
     private final AtomicBoolean hasReplaced = new AtomicBoolean();
@@ -107,7 +107,7 @@ public final class BucketArchiver {
         this.files = files;
         this.device = files.device();
         for (int number = 0; number < openSegment; number++) {
-            refreshLink(files.segment(bucketId, number));
+            refreshLink(files.segmentId(bucketId, number));
         }
     }
 
@@ -130,37 +130,37 @@ public final class BucketArchiver {
     }
 
     /** Returns the detector for copies and compactions that hang in cold storage. */
-    public ColdStorageStallDetector stalls() {
+    public ColdStorageStallDetector stallDetector() {
         return stalls;
     }
 
     /** Returns true if the segment has a verified copy that is still in its grace period. */
-    public boolean isPending(int segmentNumber) {
+    public boolean hasPendingMove(int segmentNumber) {
         return pending.containsKey(segmentNumber);
     }
 
     /** Returns true if any copy has yet to replace its local file. */
-    public boolean hasPending() {
+    public boolean hasPendingMoves() {
         return !pending.isEmpty();
     }
 
-    /** Returns true if {@link #settle} would replace a local file now. */
-    public boolean hasPendingPastGrace() {
+    /** Returns true if {@link #completeDueMoves} would replace a local file now. */
+    public boolean hasDueMoves() {
         return pending.keySet().stream().anyMatch(number -> !isInGracePeriod(number));
     }
 
     /** Returns the size of a segment in cold storage, or 0 if the segment is local. */
-    public long lengthBytesOf(int segmentNumber) {
+    public long archivedBytesOf(int segmentNumber) {
         ArchivedSegmentFile file = archived.get(segmentNumber);
         return file == null ? 0 : file.lengthBytes();
     }
 
-    public SegmentId segment(int segmentNumber) {
-        return files.segment(bucketId, segmentNumber);
+    public SegmentId segmentId(int segmentNumber) {
+        return files.segmentId(bucketId, segmentNumber);
     }
 
     /** Returns true if the segment is in cold storage. */
-    public boolean has(int segmentNumber) {
+    public boolean isArchived(int segmentNumber) {
         return !archived.isEmpty() && archived.containsKey(segmentNumber);
     }
 
@@ -170,12 +170,12 @@ public final class BucketArchiver {
         return last == null ? 0 : last.getKey() + 1;
     }
 
-    public int segments() {
+    public int archivedSegmentCount() {
         return archived.size();
     }
 
     /** Total size of the archived segments. */
-    public long lengthBytes() {
+    public long archivedBytes() {
         return archived.values().stream().mapToLong(ArchivedSegmentFile::lengthBytes).sum();
     }
 
@@ -193,42 +193,44 @@ public final class BucketArchiver {
                 throw new IOException("interrupted", e);
             }
         }
-        if (has(segmentNumber)) {
-            stalls.begin();
+        if (isArchived(segmentNumber)) {
+            stalls.startWatchingThread();
         }
         return () -> release(segmentNumber);
     }
 
     private synchronized void release(int segmentNumber) {
-        stalls.end();
+        stalls.stopWatchingThread();
         lockedSegments.remove(segmentNumber);
         notifyAll();
     }
 
     /**
-     * Copies a sealed segment to cold storage. The first {@link #settle} after the grace period
-     * replaces the local file with a link; without a grace period, this method does so.
+     * Copies a sealed segment to cold storage. The first {@link #completeDueMoves} after the grace
+     * period replaces the local file with a link; without a grace period, this method does so.
      *
      * @throws IOException if the move failed; the segment remains readable
      */
-    public void move(int segmentNumber, BooleanSupplier isCancelled) throws IOException {
+    public void startMove(int segmentNumber, BooleanSupplier isCancelled) throws IOException {
         try (SegmentLock _ = lockSegment(segmentNumber, isCancelled)) {
-            SegmentId segment = files.segment(bucketId, segmentNumber);
-            settle(segment, isCancelled);
-            move(segment, isCancelled);
+            SegmentId segment = files.segmentId(bucketId, segmentNumber);
+            completeDueMoves(segment, isCancelled);
+            startMove(segment, isCancelled);
         }
     }
 
-    private void move(SegmentId segment, BooleanSupplier cancellation) throws IOException {
+    private void startMove(SegmentId segment, BooleanSupplier cancellation) throws IOException {
         Destination archive = settings.destination();
-        if (archive == null || has(segment.segmentNumber()) || isPending(segment.segmentNumber())) {
+        if (archive == null
+                || isArchived(segment.segmentNumber())
+                || hasPendingMove(segment.segmentNumber())) {
             return;
         }
-        stalls.begin();
-        BooleanSupplier isCancelled = stalls.reporting(cancellation);
+        stalls.startWatchingThread();
+        BooleanSupplier isCancelled = stalls.withProgressTracking(cancellation);
         ArchivedSegmentFile copy;
         try (DeviceFile opened = device.openForReading(segment.dataFile())) {
-            DeviceFile source = opened.stored();
+            DeviceFile source = opened.physicalFile();
             copy = ArchivedSegmentFile.in(archive.open(), files, segment, source.size());
             copy.requireOwner(device, COPY_WITHOUT_LINKS);
             change(() -> ArchiveIntentLog.add(device, segment, copy));
@@ -266,13 +268,13 @@ public final class BucketArchiver {
         return copy != null && !timing().hasPassed(timing().grace(), copy.verifiedAtNanos());
     }
 
-    private boolean isPending(SegmentId segment, ArchivedSegmentFile copy) {
+    private boolean hasPendingMove(SegmentId segment, ArchivedSegmentFile copy) {
         PendingCopy known = pending.get(segment.segmentNumber());
         return known != null && known.file().equals(copy);
     }
 
     private void removeNote(SegmentId segment, ArchivedSegmentFile copy) throws IOException {
-        if (isPending(segment, copy)) {
+        if (hasPendingMove(segment, copy)) {
             pending.remove(segment.segmentNumber());
         }
         change(() -> ArchiveIntentLog.remove(device, segment, copy));
@@ -297,16 +299,16 @@ public final class BucketArchiver {
     }
 
     /** Renames a file over a locked segment's data file, unless the store is closed. */
-    public void replace(SegmentId segment, String path) throws IOException {
+    public void replaceSegmentFile(SegmentId segment, String path) throws IOException {
         change(() -> {
             device.createDirectories(segment.directory());
-            ArchiveIntentLog.beforeReplacing(device, segment);
+            ArchiveIntentLog.recordReplaceIntent(device, segment);
             device.rename(path, segment.dataFile());
         });
     }
 
     /** Returns true if cold storage is available, but lacks the segment's file. */
-    public boolean hasLost(int segmentNumber) throws IOException {
+    public boolean isArchivedFileMissing(int segmentNumber) throws IOException {
         ArchivedSegmentFile file = archived.get(segmentNumber);
         return file != null && !file.exists(device);
     }
@@ -318,7 +320,7 @@ public final class BucketArchiver {
     }
 
     private interface DirectoryChange {
-        void make() throws IOException;
+        void apply() throws IOException;
     }
 
     /** Modifies the data directory, unless the store was closed while cold storage was hanging. */
@@ -326,23 +328,23 @@ public final class BucketArchiver {
         if (closed) {
             throw new IOException("the store is closed");
         }
-        device.requireLock();
-        change.make();
+        device.requireLockHeld();
+        change.apply();
     }
 
     /**
      * Links the copies whose grace period has passed, and cleans up after a crash, a failure or a
      * repair. Copies in their grace period are not read.
      */
-    public void settle(BooleanSupplier isCancelled) throws IOException {
+    public void completeDueMoves(BooleanSupplier isCancelled) throws IOException {
         for (int number : ArchiveIntentLog.segments(device, bucketId)) {
             if (isInGracePeriod(number)) {
                 continue;
             }
             try (SegmentLock _ = lockSegment(number, isCancelled)) {
-                boolean wasPending = isPending(number);
-                settle(segment(number), isCancelled);
-                if (wasPending && !isPending(number) && !has(number)) {
+                boolean wasPending = hasPendingMove(number);
+                completeDueMoves(segmentId(number), isCancelled);
+                if (wasPending && !hasPendingMove(number) && !isArchived(number)) {
                     LOG.warn(
                             "the copy of segment {} of bucket {} in cold storage is missing or"
                                     + " differs after the grace period; keeping the local file",
@@ -354,22 +356,25 @@ public final class BucketArchiver {
     }
 
     /** Verifies or deletes the segment's archived files that have {@link ArchiveIntentLog}. */
-    public void settle(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
+    public void completeDueMoves(SegmentId segment, BooleanSupplier isCancelled)
+            throws IOException {
         refreshLink(segment);
         if (!device.exists(segment.dataFile())) {
             pending.remove(segment.segmentNumber());
             return; // a noted file may be the only remaining copy
         }
-        for (ArchivedSegmentFile copy : ArchiveIntentLog.of(device, segment)) {
-            stalls.begin();
+        for (ArchivedSegmentFile copy : ArchiveIntentLog.pendingFilesOf(device, segment)) {
+            stalls.startWatchingThread();
             ArchiveIntentLog.syncLink(device, segment); // or a crash could restore a dangling link
             if (copy.isLinkedIn(device, segment)) {
                 removeNote(segment, copy);
                 continue;
             }
             requireOwnerOfNoted(segment, copy);
-            boolean isDuplicate = isPending(segment.segmentNumber()) && !isPending(segment, copy);
-            if (!isDuplicate && isComplete(copy, segment, stalls.reporting(isCancelled))) {
+            boolean isDuplicate =
+                    hasPendingMove(segment.segmentNumber()) && !hasPendingMove(segment, copy);
+            if (!isDuplicate
+                    && isComplete(copy, segment, stalls.withProgressTracking(isCancelled))) {
                 onVerified(segment, copy); // a snapshot of this store may already link to it
             } else {
                 copy.delete(device);
@@ -398,11 +403,11 @@ public final class BucketArchiver {
     private boolean isComplete(
             ArchivedSegmentFile copy, SegmentId segment, BooleanSupplier isCancelled)
             throws IOException {
-        if (has(segment.segmentNumber())) {
+        if (isArchived(segment.segmentNumber())) {
             return false;
         }
         try (DeviceFile source = device.openForReading(segment.dataFile())) {
-            boolean isComplete = copy.isCopyOf(device, source.stored(), isCancelled);
+            boolean isComplete = copy.isCopyOf(device, source.physicalFile(), isCancelled);
             if (isComplete) {
                 copy.sync(device);
             }
@@ -411,7 +416,7 @@ public final class BucketArchiver {
     }
 
     /** Throws if any archived file belongs to another data directory, which may delete it. */
-    public void requireOwner() throws IOException {
+    public void requireOwnership() throws IOException {
         for (ArchivedSegmentFile file : oneFilePerDirectory()) {
             file.requireOwner(device, COPY_WITHOUT_LINKS);
         }
@@ -425,7 +430,7 @@ public final class BucketArchiver {
     }
 
     /** Binds the files that a restore has archived to the current place of the data directory. */
-    public void bindOwner() throws IOException {
+    public void claimOwnership() throws IOException {
         for (ArchivedSegmentFile file : oneFilePerDirectory()) {
             file.bindOwner(device, COPY_WITHOUT_LINKS);
         }
@@ -444,13 +449,13 @@ public final class BucketArchiver {
      *
      * @throws IOException if the file is missing, unreadable or of the wrong length
      */
-    public void probeNext() throws IOException {
+    public void probeNextFile() throws IOException {
         Map.Entry<Integer, ArchivedSegmentFile> next = archived.ceilingEntry(nextToProbe);
         next = next == null ? archived.firstEntry() : next;
         if (next == null) {
             return;
         }
-        SegmentId segment = segment(next.getKey());
+        SegmentId segment = segmentId(next.getKey());
         try {
             next.getValue().probe(device, segment);
         } catch (IOException e) {
@@ -463,7 +468,7 @@ public final class BucketArchiver {
     }
 
     /** Throws if a compaction of the segment would not be allowed to delete its archived file. */
-    public void beforeErasing(int segmentNumber) throws IOException {
+    public void beforeCompaction(int segmentNumber) throws IOException {
         ArchivedSegmentFile file = archived.get(segmentNumber);
         if (file != null) {
             file.requireOwner(device, COPY_WITHOUT_LINKS);
@@ -477,12 +482,12 @@ public final class BucketArchiver {
      *
      * @throws IOException if erased bytes may remain in cold storage
      */
-    public void afterErasing(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
-        boolean wasArchived = has(segment.segmentNumber());
-        settle(segment, isCancelled);
+    public void afterCompaction(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
+        boolean wasArchived = isArchived(segment.segmentNumber());
+        completeDueMoves(segment, isCancelled);
         try {
             if (wasArchived) {
-                move(segment, isCancelled);
+                startMove(segment, isCancelled);
             }
         } catch (IOException e) {
             LOG.warn(
@@ -494,15 +499,15 @@ public final class BucketArchiver {
     }
 
     /** Makes the next reads reopen archived files, whose handles go stale if a mount is lost. */
-    public void forgetFiles() {
+    public void invalidateOpenFiles() {
         archived.keySet()
                 .forEach(number ->
-                        files.mappings().invalidate(files.segment(bucketId, number).dataFile()));
+                        files.mappings().invalidate(files.segmentId(bucketId, number).dataFile()));
         hasReplaced.set(true);
     }
 
     /** Returns true if a data file was replaced after the previous call; clears that flag. */
-    public boolean takeReplaced() {
+    public boolean getAndClearFileReplaced() {
         return hasReplaced.get() && hasReplaced.getAndSet(false);
     }
 
@@ -514,7 +519,7 @@ public final class BucketArchiver {
     /**
      * Returns the length that a link's target has according to its name; 0 if the name has none.
      */
-    public static long lengthBytesIn(String linkTarget) {
+    public static long parseLengthBytes(String linkTarget) {
         return new ArchivedSegmentFile(linkTarget).lengthBytes();
     }
 }

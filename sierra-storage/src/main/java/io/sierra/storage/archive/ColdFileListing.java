@@ -37,6 +37,6 @@ public final class ColdFileListing {
             return Set.of();
         }
         file.requireOwner(device, ColdFiles.NOT_THE_OWNER);
-        return Set.copyOf(device.outside(file.directoryPath()).list(""));
+        return Set.copyOf(device.openExternalDirectory(file.directoryPath()).list(""));
     }
 }

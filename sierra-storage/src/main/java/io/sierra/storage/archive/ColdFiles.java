@@ -35,7 +35,7 @@ public final class ColdFiles {
     }
 
     /** Deletes the target of a link. The caller must have verified that the store owns the file. */
-    public static void deleteOwnFile(Device device, String linkTarget) throws IOException {
+    public static void deleteLinkTarget(Device device, String linkTarget) throws IOException {
         ArchivedSegmentFile file = new ArchivedSegmentFile(linkTarget);
         if (!isDirectoryDeleted(device, file)) {
             file.delete(device);
@@ -50,7 +50,8 @@ public final class ColdFiles {
 
     private static List<ArchivedSegmentFile> filesOf(Device device, SegmentId segment)
             throws IOException {
-        List<ArchivedSegmentFile> files = new ArrayList<>(ArchiveIntentLog.of(device, segment));
+        List<ArchivedSegmentFile> files =
+                new ArrayList<>(ArchiveIntentLog.pendingFilesOf(device, segment));
         device.linkTarget(segment.dataFile()).map(ArchivedSegmentFile::new).ifPresent(files::add);
         return files;
     }

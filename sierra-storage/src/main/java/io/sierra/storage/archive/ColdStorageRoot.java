@@ -13,7 +13,7 @@ public final class ColdStorageRoot {
 
     /** Opens the directory; throws unless the directory is mounted. */
     public static Device open(Device store, String directory) throws IOException {
-        Device archive = store.outside(directory);
+        Device archive = store.openExternalDirectory(directory);
         if (!archive.exists(MARKER)) {
             throw new StorageUnavailableException(
                     "%s does not exist: mount the cold storage directory, or create this file to initialize a new one"

@@ -25,13 +25,16 @@ public final class ColdStorageStallDetector {
         this.nanoTime = nanoTime;
     }
 
-    /** Watches the current thread until {@link #end}. A repeated call counts as progress. */
-    public void begin() {
+    /**
+     * Watches the current thread until {@link #stopWatchingThread}. A repeated call counts as
+     * progress.
+     */
+    public void startWatchingThread() {
         lastProgressNanos.put(Thread.currentThread(), nanoTime.getAsLong());
     }
 
     /** Stops watching the current thread. */
-    public void end() {
+    public void stopWatchingThread() {
         lastProgressNanos.remove(Thread.currentThread());
     }
 
@@ -40,7 +43,7 @@ public final class ColdStorageStallDetector {
     }
 
     /** Wraps a cancellation check so that each call counts as progress of the calling thread. */
-    public BooleanSupplier reporting(BooleanSupplier isCancelled) {
+    public BooleanSupplier withProgressTracking(BooleanSupplier isCancelled) {
         return () -> {
             onProgress();
             return isCancelled.getAsBoolean();
@@ -48,7 +51,7 @@ public final class ColdStorageStallDetector {
     }
 
     /** Wraps a device so that each read of a read-only file counts as progress of its thread. */
-    public Device reporting(Device device) {
+    public Device withProgressTracking(Device device) {
         return new PathRemappingDevice(device, path -> path) {
             @Override
             public DeviceFile openForReading(String path) throws IOException {

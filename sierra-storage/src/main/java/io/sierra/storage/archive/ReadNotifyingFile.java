@@ -22,7 +22,7 @@ final class ReadNotifyingFile extends ForwardingFile {
     }
 
     @Override
-    public DeviceFile stored() {
-        return new ReadNotifyingFile(file.stored(), afterRead);
+    public DeviceFile physicalFile() {
+        return new ReadNotifyingFile(file.physicalFile(), afterRead);
     }
 }

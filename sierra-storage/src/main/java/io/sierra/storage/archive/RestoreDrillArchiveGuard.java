@@ -27,23 +27,23 @@ public final class RestoreDrillArchiveGuard {
     private RestoreDrillArchiveGuard() {}
 
     /** Marks a store as a trial copy of an unknown recovery point. */
-    public static void mark(Device store) throws IOException {
-        mark(store, Instant.EPOCH);
+    public static void markAsDrill(Device store) throws IOException {
+        markAsDrill(store, Instant.EPOCH);
     }
 
     /** Marks a restored store as a trial copy. */
-    public static void mark(Device store, Instant recoveryPoint) throws IOException {
+    public static void markAsDrill(Device store, Instant recoveryPoint) throws IOException {
         AtomicFile.write(store, MARKER, (recoveryPoint + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    public static void unmark(Device store) throws IOException {
+    public static void removeDrillMarker(Device store) throws IOException {
         store.delete(MARKER);
         store.syncDirectory("");
     }
 
     /** Returns true if the store has a mark that applies to all members of its cluster. */
-    public static boolean isMarkedForCluster(Device store) throws IOException {
-        return isMarked(store) && AtomicFile.read(store, MARKER).length > 0;
+    public static boolean hasClusterDrillMarker(Device store) throws IOException {
+        return hasDrillMarker(store) && AtomicFile.read(store, MARKER).length > 0;
     }
 
     /** Returns the recovery point of a marked store; the epoch if the mark does not name one. */
@@ -55,28 +55,29 @@ public final class RestoreDrillArchiveGuard {
         }
     }
 
-    public static boolean isMarked(Device store) throws IOException {
+    public static boolean hasDrillMarker(Device store) throws IOException {
         return store.exists(MARKER);
     }
 
-    public static boolean isMarked(Path directory) {
+    public static boolean hasDrillMarker(Path directory) {
         return Files.exists(directory.resolve(MARKER));
     }
 
     /** Returns why the store must not write to cold storage, or an empty string. */
-    public static String objection(Device store, UUID storeId, Device archive) throws IOException {
-        return objection(store, storeId, CloneId.ofStore(store), archive);
+    public static String rejectionReason(Device store, UUID storeId, Device archive)
+            throws IOException {
+        return rejectionReason(store, storeId, CloneId.ofStore(store), archive);
     }
 
-    /** Like {@link #objection(Device, UUID, Device)}, for a store that has no files yet. */
-    public static String objection(Device store, UUID storeId, CloneId cloneId, Device archive)
-            throws IOException {
-        if (isMarked(store)) {
-            return objectionOfMark(store);
+    /** Like {@link #rejectionReason(Device, UUID, Device)}, for a store that has no files yet. */
+    public static String rejectionReason(
+            Device store, UUID storeId, CloneId cloneId, Device archive) throws IOException {
+        if (hasDrillMarker(store)) {
+            return rejectionReasonForMarkedStore(store);
         }
         for (String name : archive.list("")) {
             if (name.startsWith(storeId + "-")
-                    || name.startsWith(StoreMetadata.storeIdOfEvents(storeId) + "-")) {
+                    || name.startsWith(StoreMetadata.storeIdOfLogicalCopy(storeId) + "-")) {
                 Optional<String> original =
                         runningOwner(store, Path.of(archive.describe(name)))
                                 .filter(owner -> isOriginal(store, owner, storeId, cloneId));
@@ -90,7 +91,7 @@ public final class RestoreDrillArchiveGuard {
     }
 
     /** Returns the objection for a marked store. */
-    public static String objectionOfMark(Device store) {
+    public static String rejectionReasonForMarkedStore(Device store) {
         return "no segments move during a restore drill: to use this store in production, delete %s and restart the server"
                 .formatted(store.describe(MARKER));
     }
@@ -99,14 +100,12 @@ public final class RestoreDrillArchiveGuard {
     private static boolean isOriginal(
             Device store, String ownerPath, UUID storeId, CloneId cloneId) {
         try {
-            Device owner = store.outside(ownerPath);
+            Device owner = store.openExternalDirectory(ownerPath);
             UUID ownerId =
-                    StoreMetadata.readIfUndamaged(owner)
-                            .map(StoreMetadata::storeId)
-                            .orElse(storeId);
+                    StoreMetadata.readIfIntact(owner).map(StoreMetadata::storeId).orElse(storeId);
             return ownerId.equals(storeId)
                     ? CloneId.ofStore(owner).equals(cloneId)
-                    : ownerId.equals(StoreMetadata.storeIdOfEvents(storeId));
+                    : ownerId.equals(StoreMetadata.storeIdOfLogicalCopy(storeId));
         } catch (IOException _) {
             return true; // the owner's files may be readable only by another user
         }
@@ -118,7 +117,8 @@ public final class RestoreDrillArchiveGuard {
                     ArchiveOwnerFile.ownerOf(directory)
                             .map(Path::toString)
                             .filter(path -> !path.equals(store.describe("")));
-            return owner.isPresent() && store.outside(owner.get()).lockHolder().isPresent()
+            return owner.isPresent()
+                            && store.openExternalDirectory(owner.get()).lockHolder().isPresent()
                     ? owner
                     : Optional.empty();
         } catch (IOException _) {

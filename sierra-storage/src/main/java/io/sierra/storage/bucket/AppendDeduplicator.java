@@ -118,13 +118,13 @@ final class AppendDeduplicator {
             return answerFromUncommitted(transaction, pending);
         }
         PrefetchedLookup hint = prefetch.hintOfEvent(id, transaction.events(), index);
-        if (hint.saysNothingIsThere()) {
+        if (hint.isKnownAbsent()) {
             return null;
         }
         int partitionId = transaction.partitionId();
         BucketReader.Wanted wanted = (partition, _) -> partition == partitionId;
         return MappedPageGuard.read(() -> {
-            try (FrameCursor cursor = reader.cursorOfWriter()) {
+            try (FrameCursor cursor = reader.cursorForWriterThread()) {
                 boolean found = reader.find(id, hint, wanted, cursor);
                 return found ? answerFromLog(transaction, cursor) : null;
             }

@@ -110,7 +110,7 @@ final class AppendStager {
     /** Adds an append to the next {@link #prefetch}. */
     void hint(PartitionKey partitionKey, List<NewEvent> events) {
         int partitionId = partitioning.partitionOf(partitionKey);
-        if (writer.failure() == null && logs.get(partitionId).damage() == null) {
+        if (writer.failureReason() == null && logs.get(partitionId).offlineReason() == null) {
             prefetch.add(partitionId, events);
         }
     }
@@ -124,12 +124,12 @@ final class AppendStager {
         List<NewEvent> events = append.events();
         int partitionId = partitioning.partitionOf(append.partitionKey());
         PartitionLog log = logs.get(partitionId);
-        String damage = log.damage();
-        if (damage != null) {
-            return new AppendResult.Refused(new Failure.PartitionFailed(partitionId, damage));
+        String corruption = log.offlineReason();
+        if (corruption != null) {
+            return new AppendResult.Refused(new Failure.PartitionFailed(partitionId, corruption));
         }
-        if (writer.failure() != null) {
-            return writer.writeFailed();
+        if (writer.failureReason() != null) {
+            return writer.writeFailureResult();
         }
         if (events.isEmpty()) {
             return new AppendResult.Refused(
@@ -148,8 +148,10 @@ final class AppendStager {
                             ? null
                             : validator.validateAndAssign(
                                     transaction,
-                                    clock.assign(leader.nowMillis(), log.replicatedNanos()));
-            String found = log.damage();
+                                    clock.nextTimestampNanos(
+                                            leader.nowMillis(),
+                                            log.lastReplicatedTimestampNanos()));
+            String found = log.offlineReason();
             if (found != null) {
                 // An index rebuild has found lost events, so the validation is unreliable.
                 return new AppendResult.Refused(new Failure.PartitionFailed(partitionId, found));
@@ -158,9 +160,9 @@ final class AppendStager {
                 return answer;
             }
             if (rejection == null
-                    && !(leader.refusesNew() instanceof Failure.DiskFull
+                    && !(leader.newAppendRejection() instanceof Failure.DiskFull
                             && ReservedSpaceWriteKind.isForDeletion(append.partitionKey()))) {
-                rejection = leader.refusesNew();
+                rejection = leader.newAppendRejection();
             }
             return rejection == null
                     ? append(transaction, log, Math.max(leader.term(), log.lastTerm()))
@@ -205,7 +207,7 @@ final class AppendStager {
             }
             ByteBuffer buffer = writer.reserve(length);
             int start = buffer.position();
-            FrameStamp stamp = writer.stamp(log.watermark().end());
+            FrameStamp stamp = writer.nextFrameStamp(log.watermark().endSequence());
             long firstSequence = log.nextSequence();
             LogEntry entry = entryOf(transaction, log, term);
             int digest =
@@ -227,13 +229,13 @@ final class AppendStager {
                             stamp.segment().segmentNumber(),
                             stamp.fileOffset(),
                             length,
-                            transaction.unconfirmedEvents(),
+                            transaction.uncommittedEvents(),
                             tombstone),
                     digest);
             writer.addUncommitted(length);
             staged.add(log);
             updateHeads(transaction, firstSequence);
-            if (tombstone != null && tombstone.endsLife()) {
+            if (tombstone != null && tombstone.deletesStream()) {
                 heads.putPendingDeletion(
                         log.partitionId(),
                         tombstone.streamId(),
@@ -247,7 +249,7 @@ final class AppendStager {
             return transaction.appendedAt(firstSequence);
         } catch (IOException e) {
             writer.fail(e);
-            return writer.writeFailed();
+            return writer.writeFailureResult();
         }
     }
 
@@ -257,7 +259,7 @@ final class AppendStager {
         if (feature == null) {
             return null;
         }
-        if (transaction.isTombstone() && !pendingTombstones.hasSpace(feature)) {
+        if (transaction.isTombstone() && !pendingTombstones.isBelowLimit(feature)) {
             backPressure.increment(Cause.TOMBSTONES);
             return new Failure.MailboxFull(bucketId);
         }
@@ -274,7 +276,7 @@ final class AppendStager {
                 log.lastLogIndex() + 1,
                 term,
                 log.nextSequence(),
-                log.digest(),
+                log.lastDigest(),
                 uuidHigh,
                 uuidLow,
                 transaction.partitionKey(),

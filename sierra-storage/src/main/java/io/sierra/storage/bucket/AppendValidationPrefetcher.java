@@ -64,7 +64,7 @@ final class AppendValidationPrefetcher {
         for (int i = first; i < events.size() && batch.count() < MAX_EVENTS; i++) {
             EventId id = events.get(i).id();
             if (id != null) {
-                batch.addEvent(id.mostSignificantBits(), id.leastSignificantBits());
+                batch.addEventLookup(id.mostSignificantBits(), id.leastSignificantBits());
             }
         }
     }
@@ -80,7 +80,7 @@ final class AppendValidationPrefetcher {
             for (int i = 0; i < streams.size(); i++) {
                 StreamKey stream = streams.get(i);
                 if (!heads.isCached(stream)) {
-                    lookups.addStreamEnd(stream.high(), stream.low());
+                    lookups.addLastVersionLookup(stream.high(), stream.low());
                 }
             }
         }

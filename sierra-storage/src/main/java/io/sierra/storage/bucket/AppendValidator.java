@@ -210,7 +210,7 @@ final class AppendValidator {
                     expected instanceof ExpectedVersion.Empty
                             || expected instanceof ExpectedVersion.Exists;
             if (!testsExistence
-                    || !features.has(FormatFeatures.EXPIRED)
+                    || !features.isEnabled(FormatFeatures.EXPIRED)
                     || !heads.hasExpired(partitionId, stream, head)) {
                 current = new CurrentVersion(head.streamVersion());
             }

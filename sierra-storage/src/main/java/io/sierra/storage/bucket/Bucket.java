@@ -87,8 +87,8 @@ public final class Bucket implements AutoCloseable {
     public record Open(BucketStore store) implements State {
         @Override
         public @Nullable Failure failureOf(int partitionId) {
-            String damage = store.damageOf(partitionId);
-            return damage == null ? null : new Failure.PartitionFailed(partitionId, damage);
+            String corruption = store.corruptionOf(partitionId);
+            return corruption == null ? null : new Failure.PartitionFailed(partitionId, corruption);
         }
 
         @Override
@@ -119,7 +119,7 @@ public final class Bucket implements AutoCloseable {
         }
 
         /** Progress in percent, 0 to 99. */
-        public int percent() {
+        public int percentComplete() {
             long percent = plannedBytes == 0 ? 0 : readBytes() * ALL_PERCENT / plannedBytes;
             return (int) Math.min(percent, ALL_PERCENT - 1);
         }
@@ -131,12 +131,12 @@ public final class Bucket implements AutoCloseable {
 
         @Override
         public Failure failureOf(int partitionId) {
-            return new Failure.PartitionLoading(bucketId, percent());
+            return new Failure.PartitionLoading(bucketId, percentComplete());
         }
 
         @Override
         public BucketReader reader(int partitionId) throws IOException {
-            throw new PartitionLoadingException(bucketId, percent());
+            throw new PartitionLoadingException(bucketId, percentComplete());
         }
     }
 
@@ -213,7 +213,7 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns the progress of the index rebuild, even after the rebuild has finished. */
-    public Loading progress() {
+    public Loading loadingProgress() {
         return progress;
     }
 
@@ -226,7 +226,7 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns the number of segments at recovery, including the open segment. */
-    public int recoveredSegments() {
+    public int recoveredSegmentCount() {
         return recovered == null ? 0 : recovered.segments();
     }
 
@@ -243,9 +243,9 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns why a partition is offline, or null if it is online or still loading. */
-    public @Nullable String damageOf(int partitionId) {
+    public @Nullable String corruptionOf(int partitionId) {
         return switch (state) {
-            case Open(BucketStore store) -> store.damageOf(partitionId);
+            case Open(BucketStore store) -> store.corruptionOf(partitionId);
             case Failed(String reason) -> reason;
             case Loading _ -> null;
         };
@@ -265,25 +265,25 @@ public final class Bucket implements AutoCloseable {
      * Returns true if the bucket has neither entries nor promises. The bucket thread must not be
      * running.
      */
-    public boolean isBlank() {
+    public boolean hasNoEntriesOrVotes() {
         return isEmpty()
                 && logs.values().stream()
-                        .allMatch(log -> log.promised() == 0 && log.damage() == null);
+                        .allMatch(log -> log.promisedTerm() == 0 && log.offlineReason() == null);
     }
 
     /** Returns true if the bucket is open, and may have lost entries whose loss was accepted. */
     public boolean mayHaveAcceptedLoss() {
         return state instanceof Open(BucketStore store)
-                && partitionIds.stream().anyMatch(store.replicatedLogs()::mayHaveLoss);
+                && partitionIds.stream().anyMatch(store.replicatedLogs()::mayHaveDataLoss);
     }
 
     /** Returns the live counts of appends to this bucket that were rejected for back-pressure. */
-    public BackPressureCounts backPressure() {
+    public BackPressureCounts backPressureCounts() {
         return backPressure;
     }
 
     /** Returns the scheduler of this bucket's deadlines. */
-    public DeadlineScheduler deadlines() {
+    public DeadlineScheduler deadlineScheduler() {
         return deadlines;
     }
 
@@ -293,17 +293,17 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns messages about the truncations and corruption found by recovery, if any. */
-    public List<String> findings() {
+    public List<String> recoveryFindings() {
         return findings;
     }
 
     /** Sets a callback that receives the duration of each log sync, in nanoseconds. */
-    public void onSync(LongConsumer action) {
+    public void setSyncListener(LongConsumer action) {
         onSync = action;
     }
 
     /** Sets a callback that runs when background loading succeeds or fails. */
-    public void onChange(Runnable action) {
+    public void setStateListener(Runnable action) {
         onChange = action;
     }
 
@@ -338,7 +338,7 @@ public final class Bucket implements AutoCloseable {
             load(recovered);
         } catch (StorageUnavailableException e) {
             state = new Failed("a file is unavailable: " + e.getMessage());
-            loading.request(); // retries until the file is available
+            loading.schedule(); // retries until the file is available
         } catch (RuntimeException e) {
             LOG.error("bucket {} cannot be opened and is offline", bucketId, e);
             state = new Failed("the bucket cannot be opened: " + e);
@@ -364,7 +364,7 @@ public final class Bucket implements AutoCloseable {
                 bucketId(),
                 recovered == null ? 0 : recovered.missingIndexes(),
                 progress.plannedBytes() / MEBIBYTE);
-        loading.request();
+        loading.schedule();
     }
 
     private boolean tryToLoad() throws IOException {
@@ -397,14 +397,14 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Starts to remove the logs of partitions. Bucket thread only, while no removal is running. */
-    public void startRemoval(Set<Integer> partitionIds) {
+    public void startPartitionRemoval(Set<Integer> partitionIds) {
         removal =
                 new PartitionRemoval(
                         this, Objects.requireNonNull(recovered), options, partitionIds);
     }
 
     /** Returns the running removal, or null. */
-    public @Nullable PartitionRemoval removal() {
+    public @Nullable PartitionRemoval activePartitionRemoval() {
         PartitionRemoval last = removal;
         return last == null || last.isDone() ? null : last;
     }
@@ -418,13 +418,13 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns the reopening that healing waits for, or null. */
-    public @Nullable BucketReopener reopening() {
+    public @Nullable BucketReopener pendingReopener() {
         BucketReopener last = reopening;
         return last == null || last.isDone() ? null : last;
     }
 
     /** Runs a read, during which the bucket keeps its store. */
-    public <T> T read(MappedPageGuard.Read<T> read) throws IOException {
+    public <T> T runRead(MappedPageGuard.Read<T> read) throws IOException {
         swapping.readLock().lock();
         try {
             return MappedPageGuard.read(read);
@@ -434,7 +434,7 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns true if a reopening has replaced the given store. Waits for a swap in progress. */
-    public boolean isSwappedSince(State before) {
+    public boolean wasReopenedSince(State before) {
         swapping.readLock().lock();
         try {
             return before instanceof Open && !before.equals(state);
@@ -472,19 +472,19 @@ public final class Bucket implements AutoCloseable {
                 PartitionLog previous =
                         Objects.requireNonNull(before.logs().get(log.partitionId()));
                 if (changed.contains(log.partitionId())
-                        || previous.damage() != null
-                        || log.damage() != null) {
-                    deadlines.forget(log.partitionId());
+                        || previous.offlineReason() != null
+                        || log.offlineReason() != null) {
+                    deadlines.removePartition(log.partitionId());
                 } else if (log.lastLogIndex() != previous.lastLogIndex()) {
                     throw new IOException(
                             "reopening the bucket has changed the log of partition "
                                     + log.partitionId());
                 }
-                log.succeed(previous);
+                log.inheritWatermark(previous);
             }
             BucketStore store =
                     after.open(_ -> {}, backPressure, deadlines, nanos -> onSync.accept(nanos));
-            store().compactor().handOverTo(store.compactor(), changed);
+            store().compactor().transferTombstonesTo(store.compactor(), changed);
             corruptionRecord = after.corruptionRecord();
             recovered = after;
             state = new Open(store);
@@ -511,7 +511,7 @@ public final class Bucket implements AutoCloseable {
             removal.close();
         }
         if (state instanceof Open(BucketStore store)) {
-            try (TombstoneOverflowQueue _ = store.compactor().waiting().excess()) {
+            try (TombstoneOverflowQueue _ = store.compactor().pendingTombstones().overflowQueue()) {
                 store.close();
             }
         } else if (recovered != null) {

@@ -22,7 +22,7 @@ public record BucketDirectorySwap(Device device, int bucketId) {
     private static final List<String> DIRECTORIES = List.of("runs", "catalogue", SEGMENTS);
 
     /** Returns a view in which the bucket consists of the staged files. */
-    public Device staged() {
+    public Device stagingDevice() {
         Pattern entry = Pattern.compile("^" + pathOf("[^/]+"));
         return new PathRemappingDevice(
                 device, path -> entry.matcher(path).replaceFirst("$0" + STAGED));
@@ -79,9 +79,9 @@ public record BucketDirectorySwap(Device device, int bucketId) {
 
     private void releaseArchivedFiles() throws IOException {
         for (String name : device.list(pathOf(SEGMENTS + OBSOLETE))) {
-            int number = SegmentId.numberOf(name);
+            int number = SegmentId.parseDirectoryName(name);
             if (number >= 0) {
-                ArchiveIntentLog.beforeDeleting(
+                ArchiveIntentLog.recordDeleteIntent(
                         device,
                         new SegmentId(bucketId, number, /* storeSalt= */ 0),
                         pathOf(SEGMENTS + OBSOLETE + "/" + name + "/data.evts"));

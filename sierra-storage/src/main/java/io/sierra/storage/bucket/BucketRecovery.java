@@ -43,11 +43,12 @@ public final class BucketRecovery {
         for (int id : context.partitioning().partitionsOf(bucketId)) {
             logs.put(
                     id,
-                    new PartitionLog(id, isReplica, context.damageListener()::onPartitionFailed));
+                    new PartitionLog(
+                            id, isReplica, context.corruptionListener()::onPartitionFailed));
         }
         this.corruptionRecord = CorruptionRecord.read(files.device(), bucketId, logs.keySet());
         this.lastSegment = new LastSegmentFinder(files, bucketId, logs.size(), corruptionRecord);
-        this.spare = files.spare(bucketId);
+        this.spare = files.newPreallocatedFile(bucketId);
     }
 
     /** Distinguishes a bucket that has been lost from a bucket that is not yet created. */
@@ -85,7 +86,7 @@ public final class BucketRecovery {
 
     private BucketRecovery ofMissingBucket() throws IOException {
         BucketFiles temporary =
-                files.on(
+                files.withDevice(
                         new MissingBucketPlaceholderDevice(files.device(), bucketId),
                         MISSING_BUCKET_MAPPINGS);
         return new BucketRecovery(context.with(temporary, context.quorum()));
@@ -94,7 +95,7 @@ public final class BucketRecovery {
     RecoveredBucket recover(IndexOptions indexOptions) throws IOException {
         PreallocatedSegmentFile.deleteStale(files.device(), bucketId);
         int last = lastSegment.find();
-        corruptionRecord.damages().forEach(this::fail);
+        corruptionRecord.corruptionByPartition().forEach(this::fail);
         SealedSegmentReplayer sealed =
                 new SealedSegmentReplayer(
                         files, bucketId, logs, corruptionRecord, /* observer= */ _ -> {});
@@ -108,14 +109,14 @@ public final class BucketRecovery {
                         sealed,
                         indexOptions);
         try {
-            ByteBuffer batch = SegmentWriter.newBatch(files.segmentSizeBytes());
-            SegmentId segment = files.segment(bucketId, Math.max(last, 0));
+            ByteBuffer batch = SegmentWriter.allocateBatchBuffer(files.segmentSizeBytes());
+            SegmentId segment = files.segmentId(bucketId, Math.max(last, 0));
             LastSegmentRecovery recovery =
                     new LastSegmentRecovery(
                             files, segment, logs, indexes, corruptionRecord, findings);
             SegmentWriter writer =
                     last < 0
-                            ? files.create(
+                            ? files.createSegment(
                                     segment,
                                     0,
                                     List.of(),
@@ -123,12 +124,12 @@ public final class BucketRecovery {
                                     spare,
                                     batch,
                                     /* reserve= */ null)
-                            : files.resume(segment, recovery.recover(lastSegment), batch);
-            writer.rewriteFirst(recovery.unsyncedTail());
+                            : files.reopenSegment(segment, recovery.recover(lastSegment), batch);
+            writer.setTailToRewrite(recovery.unsyncedTail());
             OpenIndex openIndex = recovery.index();
-            long markedDurableEnd = recovery.isEndNoted() ? writer.writtenEnd() : 0;
-            logs.values().forEach(log -> confirm(log, openIndex));
-            logs.values().forEach(log -> log.watermark().handOver());
+            long markedDurableEnd = recovery.isEndNoted() ? writer.writtenEndOffset() : 0;
+            logs.values().forEach(log -> commit(log, openIndex));
+            logs.values().forEach(log -> log.watermark().releaseOwnership());
             return new RecoveredBucket(
                     context,
                     new RecoveredBucket.Parts(
@@ -146,18 +147,18 @@ public final class BucketRecovery {
         }
     }
 
-    private void confirm(PartitionLog log, OpenIndex index) {
-        log.confirmUpTo(
-                context.quorum().confirmedIndex(log.partitionId(), log.lastLogIndex()),
+    private void commit(PartitionLog log, OpenIndex index) {
+        log.commitUpTo(
+                context.quorum().committedIndex(log.partitionId(), log.lastLogIndex()),
                 entry -> entry.addTo(index, log.partitionId()));
     }
 
-    private void fail(int partitionId, String damage) {
+    private void fail(int partitionId, String corruption) {
         PartitionLog log = logs.get(partitionId);
-        if (log != null && corruptionRecord.areLost()) {
-            log.failWithUnknownEnd(damage);
+        if (log != null && corruptionRecord.isUnparsable()) {
+            log.failWithUnknownEnd(corruption);
         } else if (log != null) {
-            log.fail(damage);
+            log.fail(corruption);
         }
     }
 }

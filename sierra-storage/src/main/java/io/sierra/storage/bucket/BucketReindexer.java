@@ -103,32 +103,32 @@ public final class BucketReindexer implements AutoCloseable {
     }
 
     /** Deletes the matching index runs. Their segments then need indexes of their own. */
-    public void deleteRuns(Predicate<SegmentRange> isWanted) throws IOException {
-        indexes.deleteRuns(isWanted);
+    public void deleteMergedIndexes(Predicate<SegmentRange> isWanted) throws IOException {
+        indexes.deleteMergedIndexes(isWanted);
     }
 
     /** Deletes all runs and outdated corruption records. Call after rebuilding every segment. */
     public void finish() throws IOException {
-        indexes.deleteRuns(_ -> true);
+        indexes.deleteMergedIndexes(_ -> true);
         // Makes the next startup scan the whole open segment, and find any corruption there.
-        OfflineIndexFileManager.deleteParts(device, SegmentId.bucketDirectory(bucketId));
+        OfflineIndexFileManager.deletePartIndexes(device, SegmentId.bucketDirectory(bucketId));
         if (!corruptionRecord
-                .areLost()) { // an unparsable record may also concern the newest segment
-            corruptionRecord.keepOnly(damages().keySet());
+                .isUnparsable()) { // an unparsable record may also concern the newest segment
+            corruptionRecord.retainOnly(corruptionByPartition().keySet());
             corruptionRecord.save();
         }
     }
 
     /** Returns the partitions that have lost entries in the rebuilt segments, with the reasons. */
-    public Map<Integer, String> damages() {
-        Map<Integer, String> damages = new TreeMap<>();
+    public Map<Integer, String> corruptionByPartition() {
+        Map<Integer, String> corruptions = new TreeMap<>();
         logs.forEach((id, log) -> {
-            String damage = log.damage();
-            if (damage != null) {
-                damages.put(id, damage);
+            String corruption = log.offlineReason();
+            if (corruption != null) {
+                corruptions.put(id, corruption);
             }
         });
-        return damages;
+        return corruptions;
     }
 
     /** Returns the rebuilt segments that have corrupt frames, even if no entry is lost. */

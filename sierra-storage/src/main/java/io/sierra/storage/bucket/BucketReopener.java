@@ -79,10 +79,10 @@ public final class BucketReopener {
      * bucket has a new {@link Bucket#store}. A bucket that a failed write has stopped stays stopped
      * (rule D5).
      */
-    public boolean advance() {
+    public boolean tryReopen() {
         BucketStore current = bucket.store();
         try {
-            if (!current.equals(store) || bucket.removal() != null) {
+            if (!current.equals(store) || bucket.activePartitionRemoval() != null) {
                 throw new IOException("partitions are being removed from the bucket");
             }
             requireWritable(current);
@@ -97,7 +97,7 @@ public final class BucketReopener {
     }
 
     private static void requireWritable(BucketStore current) throws IOException {
-        String problem = current.waitsForRoom() ? "the disk is full" : current.failure();
+        String problem = current.isWaitingForDiskSpace() ? "the disk is full" : current.failure();
         if (problem != null) {
             throw new IOException(problem);
         }
@@ -143,38 +143,38 @@ public final class BucketReopener {
     private void changeFiles(BucketStore closed) throws IOException {
         BucketFiles files = bucket.recovered().files();
         Device device = files.device();
-        device.requireLock();
+        device.requireLockHeld();
         Catalogue.deleteFrom(
                 device, files.storeId(), bucket.bucketId(), changes.staleCatalogueFrom);
         for (int segment : changes.healedSegments) {
-            Catalogue.deleteSelections(device, bucket.bucketId(), segment);
+            Catalogue.deleteSelectionIndex(device, bucket.bucketId(), segment);
         }
         if (changes.openSegment != null) {
             replaceOpenSegment(files, closed, changes.openSegment);
         }
         List<Integer> offline = new ArrayList<>();
         for (PartitionLog log : bucket.recovered().logs().values()) {
-            String damage = log.damage();
-            if (damage != null
+            String corruption = log.offlineReason();
+            if (corruption != null
                     && changes.healedPartitions.getOrDefault(log.partitionId(), -1)
-                            != log.failures()) {
+                            != log.failureCount()) {
                 offline.add(log.partitionId());
-                bucket.corruptionRecord().add(log.partitionId(), damage);
+                bucket.corruptionRecord().add(log.partitionId(), corruption);
             }
         }
-        bucket.corruptionRecord().keepOnly(offline);
+        bucket.corruptionRecord().retainOnly(offline);
         bucket.corruptionRecord().save();
     }
 
     /** Completes the copy with the frames that were appended meanwhile, and renames the copy. */
     private void replaceOpenSegment(BucketFiles files, BucketStore closed, HealedCopy copy)
             throws IOException {
-        if (closed.segments() - 1 != copy.segmentNumber) {
+        if (closed.segmentCount() - 1 != copy.segmentNumber) {
             throw new IOException("the open segment was sealed meanwhile");
         }
         Device device = files.device();
-        SegmentId segment = files.segment(bucket.bucketId(), copy.segmentNumber);
-        long end = closed.writer().writtenEnd();
+        SegmentId segment = files.segmentId(bucket.bucketId(), copy.segmentNumber);
+        long end = closed.writer().writtenEndOffset();
         try (DeviceFile source = device.openForReading(segment.dataFile());
                 DeviceFile target = device.open(copy.path)) {
             ByteBuffer chunk = ByteBuffer.allocate(COPY_BYTES);
@@ -187,11 +187,12 @@ public final class BucketReopener {
                     Math.max(
                             end,
                             Math.min(
-                                    end + FrameEncoder.lengthOfEmpty(), files.segmentSizeBytes())));
+                                    end + FrameEncoder.lengthOfEmptyFrame(),
+                                    files.segmentSizeBytes())));
             target.sync();
         }
         String bucketDirectory = SegmentId.bucketDirectory(bucket.bucketId());
-        OfflineIndexFileManager.deleteParts(device, bucketDirectory);
+        OfflineIndexFileManager.deletePartIndexes(device, bucketDirectory);
         device.rename(copy.path, segment.dataFile());
         device.syncDirectory(segment.directory());
         device.syncDirectory(bucketDirectory);

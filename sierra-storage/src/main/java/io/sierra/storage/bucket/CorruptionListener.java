@@ -11,7 +11,7 @@ public interface CorruptionListener {
                 public void onPartitionFailed(int partitionId) {}
 
                 @Override
-                public void onDamagedFrame(int bucketId, long frameLocation) {}
+                public void onCorruptFrame(int bucketId, long frameLocation) {}
             };
 
     /** Called, possibly more than once, when a partition goes offline for any reason. */
@@ -22,5 +22,5 @@ public interface CorruptionListener {
      *
      * @param frameLocation a {@link io.sierra.storage.index.FrameLocation}
      */
-    void onDamagedFrame(int bucketId, long frameLocation);
+    void onCorruptFrame(int bucketId, long frameLocation);
 }

@@ -37,7 +37,7 @@ public final class CorruptionRecord {
     private final Device device;
     private final String directory;
     private final String path;
-    private final Map<Integer, String> damages = new TreeMap<>();
+    private final Map<Integer, String> corruptions = new TreeMap<>();
     private @Nullable Unread unread;
     private boolean saved = true;
 
@@ -93,10 +93,10 @@ public final class CorruptionRecord {
         CorruptionRecord corruptionRecord = new CorruptionRecord(device, bucketId);
         String problem = device.exists(corruptionRecord.path) ? corruptionRecord.load() : null;
         if (problem != null) {
-            String damage =
+            String corruption =
                     device.describe(corruptionRecord.path) + " cannot be parsed: " + problem;
-            LOG.error("corruption detected: {}", damage);
-            partitionIds.forEach(id -> corruptionRecord.damages.put(id, damage));
+            LOG.error("corruption detected: {}", corruption);
+            partitionIds.forEach(id -> corruptionRecord.corruptions.put(id, corruption));
             corruptionRecord.areLost = true;
         }
         return corruptionRecord;
@@ -110,7 +110,7 @@ public final class CorruptionRecord {
             if (contents == null) {
                 return "the file is empty";
             }
-            damages.putAll(Objects.requireNonNull(contents.partitions));
+            corruptions.putAll(Objects.requireNonNull(contents.partitions));
             unread = contents.unread;
             return null;
         } catch (NoSuchFileException _) {
@@ -129,15 +129,15 @@ public final class CorruptionRecord {
     }
 
     /** Returns a description of the corruption for each affected partition id. */
-    public synchronized Map<Integer, String> damages() {
-        return Map.copyOf(damages);
+    public synchronized Map<Integer, String> corruptionByPartition() {
+        return Map.copyOf(corruptions);
     }
 
     /**
      * Returns the offset from which a segment was unreadable while it was the newest: -1 if none is
      * recorded, or {@link Long#MAX_VALUE} if the record cannot be parsed.
      */
-    public synchronized long unreadOffset(int segmentNumber) {
+    public synchronized long firstUnreadableOffset(int segmentNumber) {
         if (areLost) {
             return Long.MAX_VALUE;
         }
@@ -154,14 +154,14 @@ public final class CorruptionRecord {
     }
 
     /** Records a partition's corruption for the next {@link #save}. The first report is kept. */
-    public synchronized void add(int partitionId, String damage) {
-        if (damages.putIfAbsent(partitionId, damage) == null) {
+    public synchronized void add(int partitionId, String corruption) {
+        if (corruptions.putIfAbsent(partitionId, corruption) == null) {
             saved = false;
         }
     }
 
     /** Returns true if the file exists but cannot be parsed. */
-    public boolean areLost() {
+    public boolean isUnparsable() {
         return areLost;
     }
 
@@ -169,11 +169,11 @@ public final class CorruptionRecord {
      * Removes the records of all partitions except the given ones, at the next {@link #save}. An
      * unparsable file is cleared either completely or not at all, because its contents are unknown.
      */
-    public synchronized void keepOnly(Collection<Integer> partitionIds) {
+    public synchronized void retainOnly(Collection<Integer> partitionIds) {
         if (areLost && !partitionIds.isEmpty()) {
             return;
         }
-        if (damages.keySet().retainAll(partitionIds)) {
+        if (corruptions.keySet().retainAll(partitionIds)) {
             saved = false;
         }
     }
@@ -194,12 +194,13 @@ public final class CorruptionRecord {
         if (saved) {
             return;
         }
-        if (damages.isEmpty() && unread == null) {
+        if (corruptions.isEmpty() && unread == null) {
             device.delete(path);
             device.syncDirectory(directory);
         } else {
             String json =
-                    Json.MAPPER.writeValueAsString(new Contents(FORMAT_VERSION, damages, unread))
+                    Json.MAPPER.writeValueAsString(
+                                    new Contents(FORMAT_VERSION, corruptions, unread))
                             + "\n";
             ChecksummedFile.write(device, path, json.getBytes(StandardCharsets.UTF_8));
         }

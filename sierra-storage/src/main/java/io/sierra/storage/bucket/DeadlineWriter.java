@@ -233,7 +233,7 @@ final class DeadlineWriter {
 
     /** Returns the timestamp of a deadline's record, from which a duration counts. */
     private long startOf(Deadline deadline, int partitionId, Leader leader) throws IOException {
-        Verdict verdict = scheduler.beforeSet(deadline.isRelative());
+        Verdict verdict = scheduler.checkClockBeforeScheduling(deadline.isRelative());
         if (!deadline.isRelative()) {
             return NewEvent.NOW;
         }
@@ -242,7 +242,7 @@ final class DeadlineWriter {
             case DISPUTED ->
                     leader.nowMillis()
                             + scheduler
-                                    .correctionMillis(deadline.millis())
+                                    .clockCorrectionMillis(deadline.millis())
                                     .orElseThrow(() -> new RejectedException(CLOCK_DISPUTED));
             // The append is retried until the clocks are known.
             case UNKNOWN -> throw new RejectedException(new Failure.NoLeader(partitionId));
@@ -287,7 +287,7 @@ final class DeadlineWriter {
     private long earliestDue(int partitionId, StreamId stream) {
         return !uncommitted.isEmpty() && uncommitted.containsKey(StreamKey.of(stream, partitionId))
                 ? 0
-                : scheduler.notDueBefore(partitionId, stream);
+                : scheduler.earliestDueMillis(partitionId, stream);
     }
 
     /** See {@link DeadlineScheduler.Leadership#fire}. */
@@ -319,7 +319,7 @@ final class DeadlineWriter {
             return false;
         }
         PartitionKey key = deadline.partitionKey();
-        Leader atDueTime = new Leader(leader.term(), now.wallMillis(), leader.refusesNew());
+        Leader atDueTime = new Leader(leader.term(), now.wallMillis(), leader.newAppendRejection());
         AppendResult result =
                 stager.stage(single(key, deadline.toEvent(deadline.eventId())), atDueTime);
         if (result instanceof Refused(Failure.EventIdConflict _)) {
@@ -349,9 +349,9 @@ final class DeadlineWriter {
                 && head.partitionKey().equals(deadline.partitionKey())
                 // A stream that an older release deleted still has its records.
                 && MappedPageGuard.read(() -> {
-                    try (FrameCursor cursor = reader.cursorOfWriter()) {
-                        return reader.tombstones()
-                                        .generationStart(
+                    try (FrameCursor cursor = reader.cursorForWriterThread()) {
+                        return reader.tombstoneIndex()
+                                        .generationStartVersion(
                                                 cursor, partitionId, stream, Long.MAX_VALUE)
                                 <= deadline.storedVersion();
                     }
@@ -367,8 +367,8 @@ final class DeadlineWriter {
         if (cause == null || cause.expiry() instanceof Expiry.Prefix) {
             return;
         }
-        boolean isPartialTrim = cause.expiry() != null && !cause.endsLife();
-        for (Tombstone ofStream : cause.byStream()) {
+        boolean isPartialTrim = cause.expiry() != null && !cause.deletesStream();
+        for (Tombstone ofStream : cause.splitByStream()) {
             if (!isPartialTrim && Deadline.isAllowedOn(ofStream.streamId())) {
                 removeDeadlines(ofStream, append, leader);
             }
@@ -465,7 +465,7 @@ final class DeadlineWriter {
         PartitionKey key =
                 RejectionReasonRecord.isStream(records)
                         ? RejectionReasonRecord.keyOf(partitionId)
-                        : Tombstone.keyIn(append.events().getFirst().payload());
+                        : Tombstone.parsePartitionKey(append.events().getFirst().payload());
         StreamHead head = headOf(partitionId, records, key);
         if (head == null || head.streamVersion() < kept || !isValid(append, leader)) {
             return;
@@ -488,7 +488,7 @@ final class DeadlineWriter {
                 NewEvent.of(
                         Tombstone.STREAM.toString(),
                         removal.eventName(),
-                        TombstonePayload.write(removal, key, /* user= */ null));
+                        TombstonePayload.encode(removal, key, /* user= */ null));
         Appended appended = require(stager.stage(single(append.partitionKey(), tombstone), leader));
         if (kept == 0) {
             long sequence = appended.firstPartitionSequence();
@@ -502,7 +502,7 @@ final class DeadlineWriter {
     private boolean isValid(NewTransaction append, Leader leader) throws IOException {
         AppendResult result =
                 stager.stage(append, new Leader(leader.term(), leader.nowMillis(), DRY_RUN));
-        if (BucketStore.waitsForArchive(result)) {
+        if (BucketStore.isWaitingForColdStorage(result)) {
             throw new ArchiveFrameFetcher.FetchPendingException();
         }
         return result instanceof Refused(Failure failure) && failure.equals(DRY_RUN);
@@ -544,9 +544,10 @@ final class DeadlineWriter {
         return MappedPageGuard.read(() -> {
             FoundEvent found = new FoundEvent();
             long version = reader.lastVersionUpTo(key, maxVersion, found);
-            try (FrameCursor cursor = reader.cursorOfWriter()) {
+            try (FrameCursor cursor = reader.cursorForWriterThread()) {
                 if (version < 0
-                        || reader.moveToLast(cursor, records, key, version, found) != version) {
+                        || reader.moveToLastSurvivingEvent(cursor, records, key, version, found)
+                                != version) {
                     return null;
                 }
                 return cursor.isExpired() ? null : converter.apply(cursor);
@@ -559,7 +560,7 @@ final class DeadlineWriter {
         if (index.lastSequenceUpTo(partitionId, sequence, found) < 0) {
             return null;
         }
-        try (FrameCursor cursor = reader.cursorOfWriter()) {
+        try (FrameCursor cursor = reader.cursorForWriterThread()) {
             FrameReader frame = cursor.moveToHeader(found.location());
             if (frame == null || !frame.kind().hasEvents() || sequence >= frame.endSequence()) {
                 return null;
@@ -583,7 +584,7 @@ final class DeadlineWriter {
         return switch (result) {
             case Appended appended -> appended;
             case Refused(Failure failure) ->
-                    throw BucketStore.waitsForArchive(result)
+                    throw BucketStore.isWaitingForColdStorage(result)
                             ? new ArchiveFrameFetcher.FetchPendingException()
                             : new RejectedException(failure);
         };

@@ -25,7 +25,7 @@ public record EraseStatus(
     }
 
     /** Returns this status without stream names, for a user who may not see all streams. */
-    public EraseStatus withoutNames() {
+    public EraseStatus withoutStreamNames() {
         return problem == null || !problem.startsWith(CompactionProgress.CORRUPTION_PREFIX)
                 ? this
                 : new EraseStatus(
@@ -37,7 +37,7 @@ public record EraseStatus(
     }
 
     /** Combines the statuses of two buckets. */
-    public EraseStatus and(EraseStatus other) {
+    public EraseStatus plus(EraseStatus other) {
         return new EraseStatus(
                 waiting + other.waiting,
                 segmentsLeft + other.segmentsLeft,

@@ -37,7 +37,7 @@ public final class EventTimestampClock implements InstantSource {
     }
 
     /** Returns an event time's fraction of a millisecond. */
-    public static int fractionOf(long timestampNanos) {
+    public static int subMillisNanosOf(long timestampNanos) {
         return Math.floorMod(timestampNanos, (int) NANOS_PER_MILLI);
     }
 
@@ -48,7 +48,7 @@ public final class EventTimestampClock implements InstantSource {
      * @param afterNanos a time from another node's clock that the result follows, unless that time
      *     is too far ahead; 0 if there is none
      */
-    public long assign(long nowMillis, long afterNanos) {
+    public long nextTimestampNanos(long nowMillis, long afterNanos) {
         long floor = nowMillis * NANOS_PER_MILLI;
         if (afterNanos / NANOS_PER_MILLI - nowMillis < MAX_LEAD_MILLIS) {
             floor = Math.max(floor, afterNanos);

@@ -103,13 +103,13 @@ public final class HealableBucket {
     }
 
     /** See {@link PartitionLog#hasUnknownEnd}. */
-    public boolean hasUnknownEnd(int partitionId) {
-        return log(partitionId).hasUnknownEnd();
+    public boolean hasUnknownLogEnd(int partitionId) {
+        return log(partitionId).hasUnknownLogEnd();
     }
 
     /** See {@link PartitionLog#failures}. */
-    public int failuresOf(int partitionId) {
-        return log(partitionId).failures();
+    public int failureCountOf(int partitionId) {
+        return log(partitionId).failureCount();
     }
 
     /** Takes partitions offline, also for the next startup. */
@@ -129,40 +129,40 @@ public final class HealableBucket {
 
     /** Returns the committed tombstones that compaction has not applied, or has just applied. */
     public TombstoneSet pendingTombstones() {
-        return store.compactor().waiting().confirmed();
+        return store.compactor().pendingTombstones().committedTombstones();
     }
 
     /** Returns one more than the highest number of a partition's compacted tombstones. */
     public long endOfCompactedTombstones(int partitionId) {
         return Math.max(
-                store.nextErasure(partitionId),
-                store.compactor().waiting().appliedEnd(partitionId));
+                store.firstUncompactedTombstone(partitionId),
+                store.compactor().pendingTombstones().appliedTombstonesEnd(partitionId));
     }
 
     /** Returns the number below which compaction has completed all of a partition's tombstones. */
     public long firstUncompactedTombstone(int partitionId) {
         return Math.min(
                 endOfCompactedTombstones(partitionId),
-                store.compactor().waiting().firstPendingNumber(partitionId));
+                store.compactor().pendingTombstones().firstPendingTombstoneNumber(partitionId));
     }
 
-    /** See {@link TombstonedEventLocator#isLastVersion}. */
-    public boolean isLastVersion(LostEntries.Versions version) throws IOException {
-        return new TombstonedEventLocator(index(), store::damageOf)
-                .isLastVersion(version.keyHigh(), version.keyLow(), version.firstVersion());
+    /** See {@link TombstonedEventLocator#isLastStreamVersion}. */
+    public boolean isLastStreamVersion(LostEntries.Versions version) throws IOException {
+        return new TombstonedEventLocator(index(), store::corruptionOf)
+                .isLastStreamVersion(version.keyHigh(), version.keyLow(), version.firstVersion());
     }
 
     // ---- Segments
 
-    public SegmentId segment(int number) {
-        return files().segment(store.bucketId(), number);
+    public SegmentId segmentId(int number) {
+        return files().segmentId(store.bucketId(), number);
     }
 
     public OpenSegment openSegment() {
         while (true) {
-            int segments = store.segments();
-            long dataEnd = store.writer().writtenEnd();
-            if (segments == store.segments()) {
+            int segments = store.segmentCount();
+            long dataEnd = store.writer().writtenEndOffset();
+            if (segments == store.segmentCount()) {
                 return new OpenSegment(segments - 1, dataEnd);
             }
         }
@@ -179,26 +179,27 @@ public final class HealableBucket {
     /**
      * Describes a corrupt uncommitted entry that keeps the open segment from being sealed, or null.
      */
-    public @Nullable String corruptUncommittedEntry() {
-        return store.writer().corruptCarryOver();
+    public @Nullable String describeCorruptUncommittedEntry() {
+        return store.writer().describeCorruptUncommittedEntry();
     }
 
     /** Throws if this store may not delete the segment's file in cold storage. */
-    public void requireReplaceable(int number) throws IOException {
-        store.archive().beforeErasing(number);
+    public void requireSegmentReplaceable(int number) throws IOException {
+        store.archiver().beforeCompaction(number);
     }
 
     /** Returns true if a segment has no file. Throws during an outage of cold storage. */
-    public boolean isMissing(int number) throws IOException {
-        return !device().exists(segment(number).dataFile()) || store.archive().hasLost(number);
+    public boolean isSegmentMissing(int number) throws IOException {
+        return !device().exists(segmentId(number).dataFile())
+                || store.archiver().isArchivedFileMissing(number);
     }
 
     /** Returns a segment's header, or null if the header is corrupt or missing. */
     public @Nullable SegmentHeader headerOf(int number) throws IOException {
         try {
-            return isMissing(number)
+            return isSegmentMissing(number)
                     ? null
-                    : SegmentHeader.read(device(), segment(number), files().storeId());
+                    : SegmentHeader.read(device(), segmentId(number), files().storeId());
         } catch (CorruptSegmentException _) {
             return null;
         }
@@ -207,42 +208,45 @@ public final class HealableBucket {
     /** Returns a segment's checkpoint, or null if the checkpoint is corrupt or missing. */
     public @Nullable List<SegmentCheckpoint.Position> checkpointOf(int number) throws IOException {
         try {
-            return isMissing(number)
+            return isSegmentMissing(number)
                     ? null
-                    : SegmentEntryIndex.checkpoint(files(), store.bucketId(), number);
+                    : SegmentEntryIndex.readCheckpointPositions(files(), store.bucketId(), number);
         } catch (CorruptSegmentException _) {
             return null;
         }
     }
 
     /** Returns true if this many bytes can be written without the disk's reserve. */
-    public boolean hasSpace(long lengthBytes) throws IOException {
-        var _ = store.bulkWrites().decide(lengthBytes); // starts to free space, if space is short
-        return SegmentPreallocator.hasSpace(device(), lengthBytes + SegmentPreallocator.STEP_BYTES);
+    public boolean hasDiskSpace(long lengthBytes) throws IOException {
+        var _ =
+                store.diskSpaceGate()
+                        .decide(lengthBytes); // starts to free space, if space is short
+        return SegmentPreallocator.hasDiskSpace(
+                device(), lengthBytes + SegmentPreallocator.STEP_BYTES);
     }
 
     /** Keeps compaction, compression and cold storage away from a segment during the work. */
-    public void withLock(int number, BooleanSupplier isCancelled, LockedWork work)
+    public void withSegmentLock(int number, BooleanSupplier isCancelled, LockedWork work)
             throws IOException {
-        try (BucketArchiver.SegmentLock _ = store.archive().lockSegment(number, isCancelled)) {
+        try (BucketArchiver.SegmentLock _ = store.archiver().lockSegment(number, isCancelled)) {
             work.run();
         }
     }
 
     /** Renames a file over a locked, sealed segment. Call {@link #completeReplacement} next. */
-    public void replace(int number, String path) throws IOException {
-        store.archive().replace(segment(number), path);
+    public void replaceSegment(int number, String path) throws IOException {
+        store.archiver().replaceSegmentFile(segmentId(number), path);
     }
 
     /** Makes a replacement durable, and deletes the outdated copies. Idempotent. */
     public void completeReplacement(int number, BooleanSupplier isCancelled) throws IOException {
-        SegmentId segment = segment(number);
-        store.archive().onReplaced(segment);
+        SegmentId segment = segmentId(number);
+        store.archiver().onReplaced(segment);
         store.compressor().afterCompaction(segment);
         device().syncDirectory(segment.directory());
         device().syncDirectory(SegmentId.bucketDirectory(store.bucketId()));
         try {
-            store.archive().settle(segment, isCancelled);
+            store.archiver().completeDueMoves(segment, isCancelled);
         } catch (IOException e) {
             // The copy's note remains, so the archiver or the next compaction deletes the copy.
             LOG.warn(

@@ -56,7 +56,7 @@ final class LastSegmentFinder {
         if (last < 0) {
             return last;
         }
-        SegmentId segment = files.segment(bucketId, last);
+        SegmentId segment = files.segmentId(bucketId, last);
         if (isIndexed(last) || isIndexed(last - 1)) {
             makeMissingDirectories(numbers);
             return isIndexed(last) ? last + 1 : last; // + 1: the whole directory is missing
@@ -80,7 +80,7 @@ final class LastSegmentFinder {
         String segments = SegmentId.segmentsDirectory(bucketId);
         NavigableSet<Integer> numbers = new TreeSet<>();
         for (String name : files.device().list(segments)) {
-            int number = SegmentId.numberOf(name);
+            int number = SegmentId.parseDirectoryName(name);
             if (number < 0) {
                 throw new IOException(
                         "%s is not a segment: move it out of the data directory"
@@ -94,14 +94,14 @@ final class LastSegmentFinder {
     private void makeMissingDirectories(NavigableSet<Integer> numbers) throws IOException {
         for (int number = 0; number < numbers.last(); number++) {
             if (!numbers.contains(number)) {
-                files.device().createDirectories(files.segment(bucketId, number).directory());
+                files.device().createDirectories(files.segmentId(bucketId, number).directory());
             }
         }
     }
 
     private boolean isIndexed(int segmentNumber) throws IOException {
         return segmentNumber >= 0
-                && OfflineIndexFileManager.exist(
+                && OfflineIndexFileManager.hasIndexFiles(
                         files.device(), SegmentId.bucketDirectory(bucketId), segmentNumber);
     }
 
@@ -110,8 +110,8 @@ final class LastSegmentFinder {
             return false;
         }
         try (ValidFrameFinder search = files.openForLookup(segment)) {
-            return search.hasBegun(headEnd)
-                    || corruptionRecord.unreadOffset(segment.segmentNumber()) >= 0
+            return search.hasDataBeyondHeader(headEnd)
+                    || corruptionRecord.firstUnreadableOffset(segment.segmentNumber()) >= 0
                     || isOfAnotherStore(segment);
         }
     }
@@ -129,7 +129,7 @@ final class LastSegmentFinder {
     /** Returns true if the segment belongs to another store, and so must not be deleted. */
     private boolean isOfAnotherStore(SegmentId segment) throws IOException {
         try (DeviceFile file = files.device().openForReading(segment.dataFile())) {
-            return !SegmentHeader.read(file, segment).isOfStore(files.storeId());
+            return !SegmentHeader.read(file, segment).belongsToStore(files.storeId());
         } catch (CorruptSegmentException _) {
             return false;
         }

@@ -100,7 +100,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         this.fileName = files.device().describe(segment.dataFile());
         this.logs = logs;
         this.indexes = indexes;
-        this.index = indexes.beginOpenPart();
+        this.index = indexes.createOpenSegmentIndex();
         this.corruptionRecord = corruptionRecord;
         this.findings = findings;
     }
@@ -124,30 +124,30 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     long recover(LastSegmentFinder lastSegment) throws IOException {
         if (!lastSegment.hasHeader(segment)) {
             String loss = lastSegment.describeLoss(segment);
-            onDamage(CorruptRange.atHead(segment, loss));
+            onCorruption(CorruptRange.ofSegmentHeader(segment, loss));
             failAll(loss);
             return files.segmentSizeBytes();
         }
         long end;
         DeviceFile file = files.device().open(segment.dataFile());
-        try (ValidFrameFinder search = ValidFrameFinder.inQuietFile(segment, file)) {
-            search.expectLossFrom(corruptionRecord.unreadOffset(segment.segmentNumber()));
+        try (ValidFrameFinder search = ValidFrameFinder.forImmutableFile(segment, file)) {
+            search.markKnownLoss(corruptionRecord.firstUnreadableOffset(segment.segmentNumber()));
             String bucketDirectory = SegmentId.bucketDirectory(segment.bucketId());
             long provenEnd =
                     new RecoveryBookmarkFiles(
                                     files.device(), bucketDirectory, segment.segmentNumber())
-                            .provenEnd();
-            search.expectFramesUpTo(provenEnd);
+                            .durableEndOffset();
+            search.markDurableUpTo(provenEnd);
             boolean readsBeforeBookmark = index.part().startOffset() < provenEnd;
             checkHead(search);
             end = readFrames(search);
             persistUnreadableOffset(search);
             if (readsBeforeBookmark) {
-                persistDamage();
+                persistCorruption();
             }
             long start = Math.max(notedDurableEnd, SegmentHeader.LENGTH_BYTES);
             if (!isEndNoted()) {
-                long contentEnd = Math.min(search.contentEnd(), file.size());
+                long contentEnd = Math.min(search.contentEndOffset(), file.size());
                 rewrite(file, search.window(), start, Math.min(end, contentEnd), COPY_BYTES);
             } else if (start < end && end == framesEnd) {
                 rewriteTail(file, search.window(), start, end);
@@ -161,20 +161,20 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         }
         // The segment's creator may have been killed before the name was durable.
         files.device().syncDirectory(segment.directory());
-        indexes.onDurable();
+        indexes.writePendingBookmarks();
         return end;
     }
 
     /** Persists corruption that the next startup could skip by starting at a later bookmark. */
-    private void persistDamage() throws IOException {
+    private void persistCorruption() throws IOException {
         for (PartitionLog log : logs.values()) {
-            String damage = log.damage();
-            if (damage != null) {
-                corruptionRecord.add(log.partitionId(), damage);
+            String corruption = log.offlineReason();
+            if (corruption != null) {
+                corruptionRecord.add(log.partitionId(), corruption);
             }
         }
         if (!corruptionRecord.saveIfPossible()) {
-            indexes.forgetLaterParts();
+            indexes.deleteUnflushedBookmarks();
         }
     }
 
@@ -187,7 +187,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
                 lastCorruption >= 0
                         && lastCorruption >= notedDurableEnd // else a later frame proves the loss
                         && (search.isLossKnownAt(lastCorruption)
-                                || search.window().problemIn(lastCorruption, Long.MAX_VALUE)
+                                || search.window().readErrorIn(lastCorruption, Long.MAX_VALUE)
                                         != null);
         corruptionRecord.setUnread(
                 isUnread
@@ -203,9 +203,9 @@ final class LastSegmentRecovery implements LogWalk.Listener {
      * @return the end of the log after the marker
      */
     private long noteDurableEnd(DeviceFile file, long end) throws IOException {
-        int length = (int) FrameEncoder.lengthOfEmpty();
+        int length = (int) FrameEncoder.lengthOfEmptyFrame();
         ByteBuffer bytes = ByteBuffer.allocateDirect(length).order(ByteOrder.LITTLE_ENDIAN);
-        new FrameEncoder().encodeDurableEnd(bytes, new FrameStamp(segment, end, end, 0));
+        new FrameEncoder().encodeDurableEndMarker(bytes, new FrameStamp(segment, end, end, 0));
         file.write(bytes.flip(), end);
         file.sync();
         notedDurableEnd = end;
@@ -223,12 +223,12 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         long next;
         for (long offset = start; offset < end; offset = next) {
             next = Math.min(end, (offset / stepBytes + 1) * stepBytes);
-            boolean isInFile = window.cover(offset, next - offset);
-            if (window.problemIn(offset, next) == null) { // only known after cover()
+            boolean isInFile = window.tryLoad(offset, next - offset);
+            if (window.readErrorIn(offset, next) == null) { // only known after cover()
                 if (!isInFile) {
                     throw new EOFException("%s ends before %d".formatted(file.name(), next));
                 }
-                long first = offset - window.start();
+                long first = offset - window.startOffset();
                 file.write(window.bytes().asSlice(first, next - offset).asByteBuffer(), offset);
             } else if (stepBytes > FileWindow.BLOCK_BYTES) {
                 rewrite(file, window, offset, next, FileWindow.BLOCK_BYTES);
@@ -257,7 +257,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         try {
             SegmentHeader.read(files.device(), segment, files.storeId());
             if (search.checkpoint() == null) {
-                throw search.checkpointProblem();
+                throw search.corruptCheckpointError();
             }
         } catch (CorruptSegmentException e) {
             failAll(String.valueOf(e.getMessage()));
@@ -271,22 +271,22 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     /** Applies all entries and returns the offset at which the log continues. */
     private long readFrames(ValidFrameFinder search) throws IOException {
         logs.values().forEach(log -> log.registerWith(walk));
-        FrameWalk frames = FrameWalk.ofNewest(search);
+        FrameWalk frames = FrameWalk.ofNewestSegment(search);
         RecoveryBookmark from = index.part().from();
         if (from != null) {
             from.replicas().forEach(this::restore);
             notedDurableEnd = from.fileOffset();
-            walk.beginAt(from, frames);
+            walk.resumeAt(from, frames);
         }
-        walk.read(frames);
+        walk.replayAll(frames);
         logs.values().forEach(this::endLog);
         if (frames.hasTornTail()) {
             reportTornTail(
                     frames.fileOffset(),
-                    search.window().problemIn(frames.fileOffset(), Long.MAX_VALUE));
+                    search.window().readErrorIn(frames.fileOffset(), Long.MAX_VALUE));
         }
         // If the end is unknown, treat the segment as full: never append or truncate.
-        return frames.hasLostItsEnd()
+        return frames.hasUnknownLogEnd()
                 ? Math.max(files.segmentSizeBytes(), search.lengthBytes())
                 : frames.fileOffset();
     }
@@ -297,21 +297,21 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     @Override
-    public boolean stopsAtLosses() {
+    public boolean shouldStopAtFirstLoss() {
         return true;
     }
 
     @Override
     public void onFrame(FrameReader frame) {
         splitLongIndex(frame.fileOffset());
-        notedDurableEnd = Math.max(notedDurableEnd, frame.durableEnd());
+        notedDurableEnd = Math.max(notedDurableEnd, frame.durableEndOffset());
         framesEnd = frame.fileOffset() + frame.storedBytes();
         if (frame.kind().isLogEntry()) {
             entriesEnd = framesEnd;
         } else if (frame.kind() == FrameKind.CHECKPOINT) {
-            isReplicated = frame.carriedBytes() > 0;
+            isReplicated = frame.carriedOverBytes() > 0;
         } else if (frame.kind() == FrameKind.REPLICAS) {
-            frame.replicas().forEach(this::restore);
+            frame.replicaStates().forEach(this::restore);
         }
     }
 
@@ -326,46 +326,50 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     /** Ends the index part when it holds more events than a running bucket keeps in memory. */
     private void splitLongIndex(long offset) {
         if (maySplitIndex
-                && index.itemCount()
+                && index.eventAndGapCount()
                         > (long) BucketWriter.MAX_INDEXES * files.lengths().maxEvents()) {
-            maySplitIndex = lastCorruption < 0 && logs.keySet().stream().allMatch(walk::isWhole);
+            maySplitIndex = lastCorruption < 0 && logs.keySet().stream().allMatch(walk::isIntact);
             if (maySplitIndex) {
-                logs.values().forEach(PartitionLog::publish);
-                index = indexes.cut(index, () -> PartitionLog.bookmark(offset, logs.values()));
+                logs.values().forEach(PartitionLog::publishWatermark);
+                index =
+                        indexes.splitAtBookmark(
+                                index,
+                                () -> PartitionLog.createRecoveryBookmark(offset, logs.values()));
             }
         }
     }
 
     @Override
     public void onEntry(FrameReader entry) {
-        Objects.requireNonNull(logs.get(entry.partitionId())).onRead(entry);
+        Objects.requireNonNull(logs.get(entry.partitionId())).onEntryReplayed(entry);
     }
 
     @Override
-    public void onConfirmed(int partitionId, UncommittedEntry entry) {
+    public void onCommitted(int partitionId, UncommittedEntry entry) {
         entry.addTo(index, partitionId);
     }
 
     @Override
-    public void onDamage(CorruptRange damage) {
-        lastCorruption = damage.start();
-        LOG.error("corruption detected: {}", damage.problem());
-        findings.add("corruption detected: " + damage.problem());
-        if (firstDoubt == null && damage.entry() == null) {
-            firstDoubt = damage.problem();
+    public void onCorruption(CorruptRange corruption) {
+        lastCorruption = corruption.start();
+        LOG.error("corruption detected: {}", corruption.problem());
+        findings.add("corruption detected: " + corruption.problem());
+        if (firstDoubt == null && corruption.entryHeader() == null) {
+            firstDoubt = corruption.problem();
         }
     }
 
     private void endLog(PartitionLog log) {
-        log.publish();
-        String loss = walk.lossOf(log.partitionId());
+        log.publishWatermark();
+        String loss = walk.lossReasonOf(log.partitionId());
         if (loss != null) {
             log.failWithUnknownEnd(loss);
         }
         if (isReplicated && firstDoubt != null) {
             log.failWithUnknownEnd(firstDoubt); // a lost promise leaves no gap in the log
         }
-        walk.doubtsOf(log.partitionId()).forEach(doubt -> log.failWithUnknownEnd(doubt.problem()));
+        walk.suspectRangesOf(log.partitionId())
+                .forEach(doubt -> log.failWithUnknownEnd(doubt.problem()));
     }
 
     /** Reports a torn tail, which will be overwritten with zeros. */

@@ -15,7 +15,7 @@ final class PartitionLogTable {
     /** Indexed by partition id / {@link #bucketCount}. */
     private final PartitionLog[] logs;
 
-    private final AtomicBoolean isAnyDamaged = new AtomicBoolean();
+    private final AtomicBoolean isAnyCorrupt = new AtomicBoolean();
 
     PartitionLogTable(int bucketId, Partitioning partitioning, Collection<PartitionLog> logs) {
         this.bucketId = bucketId;
@@ -24,11 +24,11 @@ final class PartitionLogTable {
                 logs.stream()
                         .sorted(Comparator.comparingInt(PartitionLog::partitionId))
                         .toArray(PartitionLog[]::new);
-        logs.forEach(log -> log.reportDamageTo(isAnyDamaged));
+        logs.forEach(log -> log.reportCorruptionTo(isAnyCorrupt));
     }
 
-    boolean isAnyDamaged() {
-        return isAnyDamaged.get();
+    boolean isAnyCorrupt() {
+        return isAnyCorrupt.get();
     }
 
     PartitionLog get(int partitionId) {
@@ -42,7 +42,7 @@ final class PartitionLogTable {
 
     /** Returns the exclusive end of a partition's committed sequences. */
     long committedEnd(int partitionId) {
-        return get(partitionId).watermark().end();
+        return get(partitionId).watermark().endSequence();
     }
 
     Stream<PartitionLog> stream() {

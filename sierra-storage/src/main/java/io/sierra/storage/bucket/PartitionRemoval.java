@@ -77,7 +77,7 @@ public final class PartitionRemoval {
     }
 
     /** Returns true while the replaced files still hold the removed events. Any thread. */
-    public boolean isDeleting() {
+    public boolean isDeletingFiles() {
         return phase.get() == Phase.DELETING;
     }
 
@@ -90,7 +90,7 @@ public final class PartitionRemoval {
                     bucket.bucketId(),
                     removed,
                     reason);
-            task.request();
+            task.schedule();
         }
     }
 
@@ -115,9 +115,11 @@ public final class PartitionRemoval {
                 if (++attempts > MAX_ATTEMPTS) {
                     throw new IOException("long reads keep the files in use");
                 }
-                return !store.waitsForRoom() && bucket.runWithoutReaders(() -> swapFiles(store));
+                return !store.isWaitingForDiskSpace()
+                        && bucket.runWithoutReaders(() -> swapFiles(store));
             }
-            if (rounds == 0 && store.archive().lengthBytes() > files.device().usableBytes() / 2) {
+            if (rounds == 0
+                    && store.archiver().archivedBytes() > files.device().usableBytes() / 2) {
                 throw new IOException(
                         "the disk lacks space for the segments that are in cold storage");
             }
@@ -126,7 +128,7 @@ public final class PartitionRemoval {
                 target = store.status();
                 staged.rewind();
                 phase.set(Phase.COPYING);
-                task.request();
+                task.schedule();
             } else if (++attempts > MAX_ATTEMPTS) {
                 throw new IOException("no new segment can be started");
             }
@@ -152,7 +154,7 @@ public final class PartitionRemoval {
                     staged.close();
                     phase.compareAndSet(Phase.COPYING, Phase.CAUGHT_UP);
                 } else {
-                    task.requestAfter(POLL_MILLIS);
+                    task.scheduleAfter(POLL_MILLIS);
                 }
             } catch (IOException | RuntimeException e) {
                 abort(String.valueOf(e.getMessage()));
@@ -176,7 +178,7 @@ public final class PartitionRemoval {
                 hasMore = copyNext(/* isUrgent= */ true);
             }
             CompactionCheckpoint.read(files.device(), bucket.bucketId()).remove(removed);
-            files.device().requireLock();
+            files.device().requireLockHeld();
             swap.commit();
         } catch (IOException | RuntimeException e) {
             problem = String.valueOf(e.getMessage());
@@ -196,7 +198,7 @@ public final class PartitionRemoval {
                     bucket.bucketId(),
                     removed);
             phase.set(Phase.DELETING);
-            task.request();
+            task.schedule();
         } else {
             var _ = bucket.store().pauseCompactionUntil(this::isDone);
             abort(problem);

@@ -70,9 +70,9 @@ final class RecoveredBucket implements AutoCloseable {
     /** Recovers the bucket from its current files, with the commit indexes of its closed store. */
     RecoveredBucket recoverAgain(IndexOptions options) throws IOException {
         Map<Integer, Long> committed = new HashMap<>();
-        logs().forEach((id, log) -> committed.put(id, log.confirmedLogIndex()));
+        logs().forEach((id, log) -> committed.put(id, log.committedLogIndex()));
         context.files().mappings().invalidateAll(SegmentId.bucketDirectory(context.bucketId()));
-        context.tombstones().set(context.bucketId(), 0);
+        context.tombstones().setUsage(context.bucketId(), 0);
         CommitRule known = (id, last) -> Math.min(last, committed.getOrDefault(id, 0L));
         RecoveredBucket again =
                 new BucketRecovery(context.with(context.files(), known)).recover(options);
@@ -145,14 +145,14 @@ final class RecoveredBucket implements AutoCloseable {
     private void reportOfflinePartitions() {
         Map<String, List<Integer>> failed = new TreeMap<>();
         for (PartitionLog log : parts.logs().values()) {
-            String damage = log.damage();
-            if (damage != null && reported.add(log.partitionId())) {
-                failed.computeIfAbsent(damage, _ -> new ArrayList<>()).add(log.partitionId());
+            String corruption = log.offlineReason();
+            if (corruption != null && reported.add(log.partitionId())) {
+                failed.computeIfAbsent(corruption, _ -> new ArrayList<>()).add(log.partitionId());
             }
         }
-        failed.forEach((damage, partitionIds) -> {
+        failed.forEach((corruption, partitionIds) -> {
             partitionIds.sort(null);
-            String finding = "partitions %s are offline: %s".formatted(partitionIds, damage);
+            String finding = "partitions %s are offline: %s".formatted(partitionIds, corruption);
             LOG.error(finding);
             findings.add(finding);
         });

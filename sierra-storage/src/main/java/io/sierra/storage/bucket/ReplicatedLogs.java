@@ -83,18 +83,18 @@ public final class ReplicatedLogs implements AutoCloseable {
         this.hidden = hidden;
         this.confirmed = confirmed;
         this.reader =
-                new FrameReader(files.segment(bucketId, 0), "a new frame", MemorySegment.NULL);
+                new FrameReader(files.segmentId(bucketId, 0), "a new frame", MemorySegment.NULL);
     }
 
     /** Returns true if a partition may have stream versions that this replica does not know. */
-    public boolean mayLackVersions(int partitionId) {
-        return mayHaveLoss(partitionId) || log(partitionId).hasLosses();
+    public boolean mayLackStreamVersions(int partitionId) {
+        return mayHaveDataLoss(partitionId) || log(partitionId).hasLosses();
     }
 
     /**
      * Returns true if the data directory records a loss that may affect a partition. Any thread.
      */
-    public boolean mayHaveLoss(int partitionId) {
+    public boolean mayHaveDataLoss(int partitionId) {
         return losses.mayHaveLoss(partitionId);
     }
 
@@ -108,8 +108,8 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Returns the term of a partition's last committed entry, or 0 if there is none. */
-    public long confirmedTerm(int partitionId) {
-        return log(partitionId).confirmedPosition().lastTerm();
+    public long committedTerm(int partitionId) {
+        return log(partitionId).committedPosition().lastTerm();
     }
 
     /** Term of the last entry of a partition's log; 0 if there is none. */
@@ -118,8 +118,8 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Returns the highest term that this replica has promised, or 0 if none. */
-    public long promised(int partitionId) {
-        return log(partitionId).promised();
+    public long promisedTerm(int partitionId) {
+        return log(partitionId).promisedTerm();
     }
 
     /** The last configuration in the log, committed or not; empty if there is none. */
@@ -133,30 +133,34 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Stages a promise to reject leaders of earlier terms. Returns false if there is no space. */
-    public boolean promise(int partitionId, long term) {
-        long watermark = log(partitionId).watermark().end();
+    public boolean promiseTerm(int partitionId, long term) {
+        long watermark = log(partitionId).watermark().endSequence();
         List<ReplicaState> states = List.of(ReplicaState.of(partitionId, term, watermark));
-        int length = (int) FrameEncoder.lengthOfReplicas(states);
+        int length = (int) FrameEncoder.lengthOfReplicaStates(states);
         if (!hasSpace(length, /* isVote= */ true)) {
             return false;
         }
-        encoder.encodeReplicas(writer.reserve(length), writer.stamp(/* watermark= */ 0), states);
-        log(partitionId).promise(term);
+        encoder.encodeReplicaStates(
+                writer.reserve(length), writer.nextFrameStamp(/* watermark= */ 0), states);
+        log(partitionId).promiseTerm(term);
         return true;
     }
 
-    /** Returns true if there is disk space to {@link #add} the first entry of a new term. */
-    public boolean hasRoomToLead() {
+    /**
+     * Returns true if there is disk space to {@link #appendControlEntry} the first entry of a new
+     * term.
+     */
+    public boolean hasDiskSpaceToLead() {
         return hasSpace((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ true);
     }
 
     /** Returns true if the batch should end, because further entries might be rejected. */
-    public boolean isBatchLarge() {
-        return writer.isBatchLarge();
+    public boolean shouldEndBatch() {
+        return writer.shouldEndBatch();
     }
 
     /** Returns true if there is disk space for events. Rechecks a disk that was full. */
-    public boolean hasRoomForEvents() {
+    public boolean hasDiskSpaceForEvents() {
         return hasSpace((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ false);
     }
 
@@ -166,7 +170,8 @@ public final class ReplicatedLogs implements AutoCloseable {
      * @param kind {@link FrameKind#TERM_START} or {@link FrameKind#CONFIGURATION}
      * @return the entry, or null if there is no space for it
      */
-    public @Nullable EncodedEntry add(int partitionId, FrameKind kind, long term, byte[] body) {
+    public @Nullable EncodedEntry appendControlEntry(
+            int partitionId, FrameKind kind, long term, byte[] body) {
         PartitionLog log = log(partitionId);
         int length = (int) FrameEncoder.lengthOfEntry(body.length);
         if (!hasSpace(length, kind == FrameKind.TERM_START)) {
@@ -180,15 +185,15 @@ public final class ReplicatedLogs implements AutoCloseable {
                         log.lastLogIndex() + 1,
                         term,
                         log.nextSequence(),
-                        log.digest(),
+                        log.lastDigest(),
                         /* transactionIdMostSignificantBits= */ 0,
                         /* transactionIdLeastSignificantBits= */ 0,
                         NO_KEY,
                         /* salt= */ 0);
-        FrameStamp stamp = writer.stamp(log.watermark().end());
+        FrameStamp stamp = writer.nextFrameStamp(log.watermark().endSequence());
         ByteBuffer buffer = writer.reserve(length);
         int start = buffer.position();
-        int digest = encoder.encodeEntry(buffer, stamp, entry, body);
+        int digest = encoder.encodeControlEntry(buffer, stamp, entry, body);
         EncodedEntry encoded = EncodedEntry.copyOf(buffer, start);
         readAt(stamp, buffer, start);
         take(log, encoded, UncommittedEntry.of(reader), digest);
@@ -213,12 +218,12 @@ public final class ReplicatedLogs implements AutoCloseable {
      */
     public boolean append(EncodedEntry sent, boolean isMajorityFull) {
         PartitionLog log = log(sent.partitionId());
-        EncodedEntry entry = sent.isCut() ? chained(sent, log) : sent;
+        EncodedEntry entry = sent.isRangeSuffix() ? chained(sent, log) : sent;
         try {
             if (sent.kind() == FrameKind.LOST) {
-                entry = EncodedEntry.ofLost(missingPart(sent.run(), log));
+                entry = EncodedEntry.ofLostRange(missingPart(sent.decodeRange(), log));
 
-            } else if (sent.mayReuseVersions() && sent.kind().hasEvents()) {
+            } else if (sent.needsVersionCheck() && sent.kind().hasEvents()) {
                 requireNewVersions(sent, log);
             }
         } catch (IOException e) {
@@ -231,13 +236,13 @@ public final class ReplicatedLogs implements AutoCloseable {
                         || hasSpaceInReserve(entry, isMajorityFull))) {
             return false;
         }
-        FrameStamp stamp = writer.stamp(log.watermark().end());
+        FrameStamp stamp = writer.nextFrameStamp(log.watermark().endSequence());
         ByteBuffer buffer = writer.reserve(entry.lengthBytes());
         int start = buffer.position();
         buffer.put(entry.frame());
-        encoder.restamp(buffer, start, stamp);
+        encoder.updateStampAndChecksums(buffer, start, stamp);
         readAt(stamp, buffer, start);
-        String misfit = log.misfitOf(reader);
+        String misfit = log.mismatchReason(reader);
         if (misfit != null) {
             buffer.position(start);
             throw new MisfitException(misfit);
@@ -245,7 +250,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         UncommittedEntry added = UncommittedEntry.of(reader);
         String neededFeature = deletionFeature(added.erasure());
         if ((reader.hasLongStreamId() && !tryEnable(FormatFeatures.LONG_IDS))
-                || (entry.isLoss()
+                || (entry.isAcceptedLoss()
                         && !losses.tryMark(
                                 log.partitionId(), entry.firstSequence(), log.nextSequence()))
                 || (neededFeature != null && !tryEnable(neededFeature))) {
@@ -261,7 +266,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     private static EncodedEntry chained(EncodedEntry suffix, PartitionLog log) {
         SegmentCheckpoint.Position before = log.positionAfter(suffix.logIndex() - 1);
         long sequence = before.nextSequence();
-        LostEntries run = suffix.run();
+        LostEntries run = suffix.decodeRange();
         if (run.endSequence() - sequence <= run.lastLogIndex() - run.logIndex()) {
             throw new MisfitException(
                     "entries %d to %d of partition %d cannot have the sequences from %d to %d: each entry needs at least one sequence"
@@ -272,14 +277,15 @@ public final class ReplicatedLogs implements AutoCloseable {
                                     sequence,
                                     run.endSequence()));
         }
-        return EncodedEntry.ofGone(run.from(run.logIndex(), sequence, before.digest()));
+        return EncodedEntry.ofExpiredRange(
+                run.suffixFrom(run.logIndex(), sequence, before.digest()));
     }
 
     /** Chains a lost run to this log, without the events that the log has (rules L3, L4). */
     private LostEntries missingPart(LostEntries run, PartitionLog log) throws IOException {
         SegmentCheckpoint.Position before = log.positionAfter(run.logIndex() - 1);
         boolean hidesEvents =
-                run.hasGuessedEnd()
+                run.hasEstimatedEnd()
                         && log.nextSequence() > run.firstSequence()
                         && !log.isKnownLost(log.lastLogIndex());
         if (hidesEvents
@@ -291,7 +297,9 @@ public final class ReplicatedLogs implements AutoCloseable {
                                     run.firstSequence(), run.endSequence() - 1, run.partitionId()));
         }
         List<UncommittedEntry> kept =
-                log.unconfirmed().stream().filter(it -> it.logIndex() < run.logIndex()).toList();
+                log.uncommittedEntries().stream()
+                        .filter(it -> it.logIndex() < run.logIndex())
+                        .toList();
         List<LostEntries.Versions> missing = new ArrayList<>();
         for (LostEntries.Versions lost : run.versions()) {
             long last = lastVersion(lost.keyHigh(), lost.keyLow(), kept);
@@ -318,11 +326,11 @@ public final class ReplicatedLogs implements AutoCloseable {
     /** Rejects an entry that reuses the version of an event which only its leader has lost (L6). */
     private void requireNewVersions(EncodedEntry entry, PartitionLog log) throws IOException {
         List<UncommittedEntry> earlier =
-                log.unconfirmed().stream()
+                log.uncommittedEntries().stream()
                         .takeWhile(
                                 it -> it.term() < entry.term() && it.logIndex() < entry.logIndex())
                         .toList();
-        reader.standAt(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
+        reader.moveToUnverified(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
         reader.rewindEvents();
         while (reader.nextEvent()) {
             StreamKey key = StreamKey.of(reader.streamId(), log.partitionId());
@@ -344,7 +352,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Returns true if the run's last entry is an uncommitted entry of the local log. */
-    public boolean hasEndOf(LostEntries run) {
+    public boolean hasUncommittedLastEntryOf(LostEntries run) {
         SegmentCheckpoint.Position end = log(run.partitionId()).positionAfter(run.lastLogIndex());
         return end.lastLogIndex() == run.lastLogIndex() && end.digest() == run.digest();
     }
@@ -374,7 +382,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     private static long replacedBytes(PartitionLog log, long logIndex) {
         return logIndex > log.lastLogIndex()
                 ? 0
-                : log.unconfirmed().stream()
+                : log.uncommittedEntries().stream()
                         .filter(entryInLog -> entryInLog.logIndex() >= logIndex)
                         .mapToLong(UncommittedEntry::lengthBytes)
                         .sum();
@@ -384,31 +392,31 @@ public final class ReplicatedLogs implements AutoCloseable {
     private void readAt(FrameStamp stamp, ByteBuffer buffer, int start) {
         MemorySegment frame =
                 MemorySegment.ofBuffer(buffer.slice(start, buffer.position() - start));
-        reader.standAt(stamp.segment(), frame, stamp.fileOffset());
+        reader.moveToUnverified(stamp.segment(), frame, stamp.fileOffset());
     }
 
     /** Adds the reader's current entry to the log, dropping any entries that it replaces. */
     private void take(PartitionLog log, EncodedEntry entry, UncommittedEntry added, int digest) {
         if (entry.logIndex() <= log.lastLogIndex()) {
-            log.unconfirmed().stream()
+            log.uncommittedEntries().stream()
                     .filter(entryInLog -> entryInLog.logIndex() >= entry.logIndex())
                     .forEach(this::drop);
             long end = log.nextSequence();
-            log.dropFrom(entry.logIndex());
+            log.truncateFrom(entry.logIndex());
             logReplacedEvents(log, end, entry.kind());
         }
         log.append(added, digest);
         if (entry.kind() == FrameKind.CONFIGURATION) {
             log.configurations().add(entry.logIndex(), reader.body());
         } else if (entry.kind() == FrameKind.LOST) {
-            log.noteLost(reader);
+            log.recordLostRange(reader);
         }
         writer.addUncommitted(entry.lengthBytes());
         staged.add(log);
     }
 
     private void drop(UncommittedEntry entry) {
-        writer.drop(entry);
+        writer.onEntryTruncated(entry);
         Tombstone erasure = entry.erasure();
         if (erasure != null) {
             hidden.remove(erasure); // startup may have hidden its events already
@@ -443,7 +451,7 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /**
      * Reads a partition's entries from disk, starting at an index. May scan a whole segment unless
-     * {@link ReplicaCatchUpReader#isLocated} is true for that index.
+     * {@link ReplicaCatchUpReader#checkOrStartLocate} is true for that index.
      *
      * @param maxBytes size limit, which the first entry may exceed
      * @return the entries in log order, of which the first may be a run that starts earlier; empty
@@ -454,14 +462,14 @@ public final class ReplicatedLogs implements AutoCloseable {
         List<EncodedEntry> entries = history.read(partitionId, logIndex, maxBytes);
         for (EncodedEntry entry : entries) {
             if (entry.kind() == FrameKind.LOST) {
-                log(partitionId).noteLost(entry.reader());
+                log(partitionId).recordLostRange(entry.reader());
             }
         }
         return entries;
     }
 
     /** Returns the reader that loads entries for {@link #read} in the background. */
-    public ReplicaCatchUpReader history() {
+    public ReplicaCatchUpReader catchUpReader() {
         return history;
     }
 
@@ -471,48 +479,48 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Returns the approximate number of an entry's segment, or -1 for the two newest segments. */
-    public int oldSegmentOf(int partitionId, long logIndex) {
-        int last = writer.segments() - 1;
+    public int estimateOldSegmentNumber(int partitionId, long logIndex) {
+        int last = writer.segmentCount() - 1;
         int segment = history.segmentOf(partitionId, logIndex);
         return segment < last - 1 ? segment : -1;
     }
 
     /** Returns a partition's uncommitted entries in log order. */
-    public List<UncommittedEntry> unconfirmed(int partitionId) {
-        return List.copyOf(log(partitionId).unconfirmed());
+    public List<UncommittedEntry> uncommittedEntries(int partitionId) {
+        return List.copyOf(log(partitionId).uncommittedEntries());
     }
 
     /** Returns true if committed tombstones hide events that may still be in the files. */
-    public boolean hasErasures() {
+    public boolean hasPendingTombstones() {
         return !confirmed.isEmpty();
     }
 
     /** Returns a counter that increases with each committed tombstone. */
-    public int erasuresAdded() {
-        return confirmed.added();
+    public int committedTombstoneCount() {
+        return confirmed.totalAddedCount();
     }
 
     /**
      * Strips erased and expired events from an entry before it is sent to another node. Only
      * committed tombstones apply, because stripped contents cannot be restored (invariant X2).
      */
-    public EncodedEntry withoutErased(EncodedEntry entry) {
+    public EncodedEntry stripDeletedEvents(EncodedEntry entry) {
         if (!entry.kind().hasEvents()) {
             return entry;
         }
-        reader.standAt(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
-        return confirmed.concernAny(reader)
-                ? eraser.copyWithout(reader, confirmed::erase, confirmed::expire)
+        reader.moveToUnverified(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
+        return confirmed.coversAnyEvent(reader)
+                ? eraser.copyErased(reader, confirmed::isErased, confirmed::isExpired)
                 : entry;
     }
 
     /** Closes the cached segment files, because they may have been replaced. */
-    public void forgetFiles() throws IOException {
+    public void invalidateOpenFiles() throws IOException {
         history.reset();
     }
 
     private boolean hasSpace(int lengthBytes, boolean isVote) {
-        if (writer.failure() != null) {
+        if (writer.failureReason() != null) {
             return false;
         }
         try {
@@ -528,13 +536,13 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     private boolean hasSpaceInReserve(EncodedEntry entry, boolean isMajorityFull) {
-        reader.standAt(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
+        reader.moveToUnverified(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
         boolean isDeletion =
                 entry.kind().hasEvents()
                         && ReservedSpaceWriteKind.isForDeletion(reader.partitionKey());
         try {
             return (isDeletion || isMajorityFull)
-                    && writer.failure() == null
+                    && writer.failureReason() == null
                     && writer.ensureSpaceInReserve(
                                     entry.lengthBytes(),
                                     isDeletion

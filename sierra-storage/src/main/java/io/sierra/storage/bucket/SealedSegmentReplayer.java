@@ -73,13 +73,13 @@ final class SealedSegmentReplayer implements SegmentEventSource {
     }
 
     @Override
-    public void noteDamage() throws IOException {
+    public void recordCorruption() throws IOException {
         corruptionRecord.save();
     }
 
     @Override
-    public boolean mayHaveExpired() {
-        return files.features().has(FormatFeatures.EXPIRED);
+    public boolean mayHaveExpiredEvents() {
+        return files.features().isEnabled(FormatFeatures.EXPIRED);
     }
 
     @Override
@@ -87,9 +87,9 @@ final class SealedSegmentReplayer implements SegmentEventSource {
         try {
             return isMissing(segmentNumber) || isArchived(segmentNumber + 1)
                     ? UNKNOWN_LENGTH
-                    : SegmentEnd.dataEndOf(
+                    : SegmentEnd.readDataEndOffset(
                             files.device(),
-                            files.segment(bucketId, segmentNumber),
+                            files.segmentId(bucketId, segmentNumber),
                             files.storeId());
         } catch (IOException _) {
             return UNKNOWN_LENGTH; // a later read reports the error
@@ -97,11 +97,11 @@ final class SealedSegmentReplayer implements SegmentEventSource {
     }
 
     @Override
-    public long replayBytes(int segmentNumber) throws IOException {
+    public long estimateReplayBytes(int segmentNumber) throws IOException {
         if (isMissing(segmentNumber)) {
             return 0;
         }
-        String path = files.segment(bucketId, segmentNumber).dataFile();
+        String path = files.segmentId(bucketId, segmentNumber).dataFile();
         try (DeviceFile file = files.device().openForReading(path)) {
             return file.size();
         } catch (StorageUnavailableException _) {
@@ -138,7 +138,7 @@ final class SealedSegmentReplayer implements SegmentEventSource {
                 neededBytes = 0;
                 continue;
             }
-            SegmentId segment = files.segment(bucketId, number);
+            SegmentId segment = files.segmentId(bucketId, number);
             try (DeviceFile file = files.device().openForReading(segment.dataFile())) {
                 if (file.size() < neededBytes) {
                     found.add(number);
@@ -157,33 +157,33 @@ final class SealedSegmentReplayer implements SegmentEventSource {
 
     private long previousDataEnd(DeviceFile file, SegmentId segment) throws IOException {
         SegmentHeader header = SegmentHeader.read(file, segment);
-        return header.isOfStore(files.storeId()) ? header.previousDataEnd() : 0;
+        return header.belongsToStore(files.storeId()) ? header.previousDataEnd() : 0;
     }
 
     /** Returns true if the segment is in cold storage, which startup must not wait for. */
     private boolean isArchived(int segmentNumber) throws IOException {
         return files.device()
-                .linkTarget(files.segment(bucketId, segmentNumber).dataFile())
+                .linkTarget(files.segmentId(bucketId, segmentNumber).dataFile())
                 .isPresent();
     }
 
     private boolean isMissing(int segmentNumber) throws IOException {
-        return !files.device().exists(files.segment(bucketId, segmentNumber).dataFile());
+        return !files.device().exists(files.segmentId(bucketId, segmentNumber).dataFile());
     }
 
     private boolean hasDirectory(int segmentNumber) throws IOException {
-        return files.device().exists(files.segment(bucketId, segmentNumber).directory());
+        return files.device().exists(files.segmentId(bucketId, segmentNumber).directory());
     }
 
     /** Reports the partitions whose log positions before and after the missing segment differ. */
     private void reportMissingSegment(int segmentNumber) throws IOException {
-        String file = files.device().describe(files.segment(bucketId, segmentNumber).dataFile());
+        String file = files.device().describe(files.segmentId(bucketId, segmentNumber).dataFile());
         LOG.error("corruption detected: {} is missing", file);
         int lastMissing = segmentNumber;
         while (isMissing(lastMissing + 1) && hasDirectory(lastMissing + 1)) {
             lastMissing++;
         }
-        SegmentEnd after = files.endOf(files.segment(bucketId, lastMissing));
+        SegmentEnd after = files.endOf(files.segmentId(bucketId, lastMissing));
         int last = segmentNumber - 1;
         while (last >= 0 && isMissing(last)) {
             last--;
@@ -196,7 +196,7 @@ final class SealedSegmentReplayer implements SegmentEventSource {
             Position position = after == null ? null : after.positionOf(id);
             if (position == null) {
                 report(id, file + " is missing, and its contents are unknown");
-            } else if (!before.walk.fits(position)) {
+            } else if (!before.walk.isValidLogEnd(position)) {
                 report(
                         id,
                         file + " is missing" + lossBetween(before.walk.positionOf(id), position));
@@ -212,11 +212,11 @@ final class SealedSegmentReplayer implements SegmentEventSource {
                                 last.nextSequence(), next.nextSequence() - 1, last.partitionId());
     }
 
-    private void report(int partitionId, String damage) {
+    private void report(int partitionId, String corruption) {
         PartitionLog log = logs.get(partitionId);
         if (log != null) {
-            log.fail(damage);
-            corruptionRecord.add(partitionId, damage);
+            log.fail(corruption);
+            corruptionRecord.add(partitionId, corruption);
         }
     }
 
@@ -237,32 +237,33 @@ final class SealedSegmentReplayer implements SegmentEventSource {
     }
 
     @Override
-    public long eventsBefore(int segmentNumber) {
+    public long sequenceCountBefore(int segmentNumber) {
         try {
-            return SegmentCheckpoint.events(
-                    SegmentEntryIndex.checkpoint(files, bucketId, segmentNumber));
+            return SegmentCheckpoint.sequenceCount(
+                    SegmentEntryIndex.readCheckpointPositions(files, bucketId, segmentNumber));
         } catch (IOException _) {
             return 0;
         }
     }
 
     @Override
-    public boolean canGoOnAt(int segmentNumber, RecoveryBookmark bookmark) throws IOException {
+    public boolean canResumeAt(int segmentNumber, RecoveryBookmark bookmark) throws IOException {
         try (ValidFrameFinder search =
-                files.openForLookup(files.segment(bucketId, segmentNumber))) {
+                files.openForLookup(files.segmentId(bucketId, segmentNumber))) {
             for (long offset : bookmark.unconfirmed()) {
-                if (search.look(offset) != Verdict.VALID || !search.frame().kind().isLogEntry()) {
+                if (search.validateAt(offset) != Verdict.VALID
+                        || !search.frame().kind().isLogEntry()) {
                     return false;
                 }
             }
-            return search.look(bookmark.fileOffset()) == Verdict.VALID;
+            return search.validateAt(bookmark.fileOffset()) == Verdict.VALID;
         }
     }
 
     /** Deletes a segment's index, so that the next startup rediscovers unrecorded corruption. */
     private void forceReplayAtStartup(int segmentNumber) {
         try {
-            OfflineIndexFileManager.forgetEvents(
+            OfflineIndexFileManager.deleteEventIdIndex(
                     files.device(), SegmentId.bucketDirectory(bucketId), segmentNumber);
         } catch (IOException e) {
             LOG.warn(
@@ -283,22 +284,22 @@ final class SealedSegmentReplayer implements SegmentEventSource {
 
         /** Replays the given part, and returns the file offset at which its frames end. */
         long run(int segmentNumber, SegmentPart part) throws IOException {
-            SegmentId segment = files.segment(bucketId, segmentNumber);
+            SegmentId segment = files.segmentId(bucketId, segmentNumber);
             RecoveryBookmark from = part.from();
             RecoveryBookmark to = part.to();
             SegmentEnd end = to == null ? files.endOf(segment) : SegmentEnd.at(to);
-            long dataEnd = end == null ? FrameWalk.UNKNOWN_END : end.dataEnd();
-            if (end != null && !end.hasDataEnd()) {
+            long dataEnd = end == null ? FrameWalk.UNKNOWN_END : end.dataEndOffset();
+            if (end != null && !end.hasDataEndOffset()) {
                 LOG.error(
                         "corruption detected in the header of {}",
                         files.device().describe(segment.next().dataFile()));
             }
-            try (FrameWalk frames = FrameWalk.upTo(files.search(segment), dataEnd)) {
+            try (FrameWalk frames = FrameWalk.upTo(files.openFrameFinder(segment), dataEnd)) {
                 if (from != null) {
-                    walk.beginAt(from, frames);
+                    walk.resumeAt(from, frames);
                 }
-                walk.read(frames);
-                logs.keySet().forEach(id -> reportLoss(id, end, frames.frame().file()));
+                walk.replayAll(frames);
+                logs.keySet().forEach(id -> reportLoss(id, end, frames.frame().fileName()));
                 walk.endSegment(end);
                 // The next startup may skip this segment if its index has become readable again.
                 if (!corruptionRecord.saveIfPossible()) forceReplayAtStartup(segmentNumber);
@@ -312,20 +313,20 @@ final class SealedSegmentReplayer implements SegmentEventSource {
         }
 
         @Override
-        public boolean stopsAtLosses() {
+        public boolean shouldStopAtFirstLoss() {
             return true;
         }
 
         @Override
-        public void onConfirmed(int partitionId, UncommittedEntry entry) {
+        public void onCommitted(int partitionId, UncommittedEntry entry) {
             entry.addTo(sink, partitionId);
             observer.accept(entry);
         }
 
         @Override
-        public void onDamage(CorruptRange damage) {
-            LOG.error("corruption detected: {}", damage.problem());
-            corruptSegments.add(damage.segmentNumber());
+        public void onCorruption(CorruptRange corruption) {
+            LOG.error("corruption detected: {}", corruption.problem());
+            corruptSegments.add(corruption.segmentNumber());
         }
 
         /**
@@ -333,13 +334,13 @@ final class SealedSegmentReplayer implements SegmentEventSource {
          * without gaps up to the segment's known end, or it matches a position in a later segment.
          */
         private void reportLoss(int id, @Nullable SegmentEnd end, String file) {
-            String loss = walk.lossOf(id);
-            List<CorruptRange> doubts = walk.doubtsOf(id);
+            String loss = walk.lossReasonOf(id);
+            List<CorruptRange> doubts = walk.suspectRangesOf(id);
             Position position = end == null ? null : end.positionOf(id);
             boolean isProven =
                     position != null
-                            ? walk.fits(position)
-                            : doubts.isEmpty() && (end == null || end.hasDataEnd());
+                            ? walk.isValidLogEnd(position)
+                            : doubts.isEmpty() && (end == null || end.hasDataEndOffset());
             if (loss != null) {
                 report(id, loss);
             } else if (!isProven) {

@@ -50,7 +50,7 @@ final class StagedBucketCopy implements AutoCloseable {
             Set<Integer> removed) {
         this.bucketId = swap.bucketId();
         this.source = source;
-        this.staged = source.on(swap.staged(), MAX_MAPPINGS);
+        this.staged = source.withDevice(swap.stagingDevice(), MAX_MAPPINGS);
         this.removed = removed;
         partitionIds.forEach(id -> logs.put(id, new PartitionLog(id, _ -> {})));
     }
@@ -58,7 +58,7 @@ final class StagedBucketCopy implements AutoCloseable {
     /** Copies or indexes one segment. Returns false once the copy has reached the given end. */
     boolean copyNext(int openSegment, long openEnd, boolean isUrgent) throws IOException {
         if (copiedSegments <= openSegment) {
-            SegmentId segment = source.segment(bucketId, copiedSegments);
+            SegmentId segment = source.segmentId(bucketId, copiedSegments);
             boolean isOpen = copiedSegments == openSegment;
             copy(
                     segment,
@@ -77,8 +77,8 @@ final class StagedBucketCopy implements AutoCloseable {
                             replayer())
                     .rebuild(indexedSegments++);
             for (PartitionLog log : logs.values()) {
-                if (log.damage() != null) {
-                    throw new IOException(log.damage());
+                if (log.offlineReason() != null) {
+                    throw new IOException(log.offlineReason());
                 }
             }
         } else {
@@ -106,26 +106,28 @@ final class StagedBucketCopy implements AutoCloseable {
         Device from = source.device();
         Device to = staged.device();
         String path = segment.dataFile();
-        if (!SegmentPreallocator.hasSpace(from, end + from.totalBytes() / FREE_SPACE_DIVISOR)) {
+        if (!SegmentPreallocator.hasDiskSpace(from, end + from.totalBytes() / FREE_SPACE_DIVISOR)) {
             throw new IOException("the disk lacks space for a copy of the remaining partitions");
         }
         long now = source.clock().millis() * BucketStore.NANOS_PER_MILLI;
         SegmentEraser eraser =
                 new SegmentEraser(segment, _ -> false, _ -> false)
-                        .removing(removed)
-                        .restingUnless(() -> isUrgent);
+                        .withPartitionsRemoved(removed)
+                        .withThrottlingUnless(() -> isUrgent);
         to.createDirectories(segment.directory());
         if (!isOpen) {
             GoneFramePlanner mergedFillers = new GoneFramePlanner(_ -> false, (_, _, _) -> false);
             var _ =
-                    eraser.expiring(_ -> false, mergedFillers)
-                            .isNeeded(from.openForReading(path), end);
+                    eraser.withExpiry(_ -> false, mergedFillers)
+                            .needsRewrite(from.openForReading(path), end);
         }
         eraser.rewrite(from.openForReading(path), end, now, /* packs= */ !isOpen, to, path);
         if (isOpen) {
             try (DeviceFile file = to.open(path)) { // a file must not end with an entry
                 file.setSize(
-                        Math.min(end + FrameEncoder.lengthOfEmpty(), source.segmentSizeBytes()));
+                        Math.min(
+                                end + FrameEncoder.lengthOfEmptyFrame(),
+                                source.segmentSizeBytes()));
                 file.sync();
             }
             eraser.verify(to.openForReading(path), end); // the resize could have truncated the log
@@ -151,7 +153,7 @@ final class StagedBucketCopy implements AutoCloseable {
                     new BucketReader(
                             staged.device(),
                             staged.mappings(),
-                            number -> staged.segment(bucketId, number),
+                            number -> staged.segmentId(bucketId, number),
                             index,
                             new TombstoneSet(),
                             _ -> null,
@@ -165,7 +167,7 @@ final class StagedBucketCopy implements AutoCloseable {
         if (error != null) {
             throw new IOException(error);
         }
-        return catalogue.listedSegments() >= indexedSegments && !status.areMergesLate();
+        return catalogue.coveredSegmentCount() >= indexedSegments && !status.areMergesLate();
     }
 
     /** Stops the background work and releases the files. The copy can be continued afterwards. */

@@ -122,8 +122,8 @@ final class StagedTransaction {
     }
 
     /** Returns the events' index data, in the layout of {@link UncommittedEntry#events}. */
-    long[] unconfirmedEvents() {
-        long[] unconfirmed = UncommittedEntry.roomForEvents(size());
+    long[] uncommittedEvents() {
+        long[] unconfirmed = UncommittedEntry.allocateEventArray(size());
         boolean hasDefaultKey = false;
         for (int i = 0; i < size(); i++) {
             if (!continuesStream(i)) {

@@ -50,7 +50,7 @@ public record StandbySegmentRecord(
     public static String pathOf(SegmentId segment) {
         return "%s/%010d.json"
                 .formatted(
-                        BackupDirectoryLayout.preparedDirectory(segment.bucketId()),
+                        BackupDirectoryLayout.standbyRecordsDirectory(segment.bucketId()),
                         segment.segmentNumber());
     }
 
@@ -71,7 +71,7 @@ public record StandbySegmentRecord(
     }
 
     /** Returns true if a directory has files of the recorded names and lengths, and no others. */
-    public boolean describes(Device device, String directory) throws IOException {
+    public boolean matchesDirectory(Device device, String directory) throws IOException {
         if (!files.keySet().equals(Set.copyOf(device.list(directory)))) {
             return false;
         }
@@ -80,7 +80,7 @@ public record StandbySegmentRecord(
             Optional<String> link = device.linkTarget(path);
             long length =
                     link.isPresent()
-                            ? BucketArchiver.lengthBytesIn(link.get())
+                            ? BucketArchiver.parseLengthBytes(link.get())
                             : device.storedLengthOf(path);
             if (length != file.getValue().lengthBytes()) {
                 return false;
@@ -89,7 +89,7 @@ public record StandbySegmentRecord(
         return true;
     }
 
-    public FileChecksum dataFile() {
+    public FileChecksum dataFileChecksum() {
         return Objects.requireNonNull(files.get(DATA_FILE));
     }
 
@@ -106,7 +106,7 @@ public record StandbySegmentRecord(
         return Math.floorDiv(millis - offset, SCRUB_PERIOD_MILLIS);
     }
 
-    public StandbySegmentRecord verifiedAt(long millis) {
+    public StandbySegmentRecord withVerificationTime(long millis) {
         return new StandbySegmentRecord(
                 sha256,
                 nextSha256,

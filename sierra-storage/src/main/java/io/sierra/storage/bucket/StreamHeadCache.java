@@ -164,7 +164,7 @@ final class StreamHeadCache {
         misses.add(1);
         PrefetchedLookup hint = prefetch.hintOfStream(stream);
         // These two cases read no file, so they skip the slow check for failed page reads.
-        if (hint.saysNothingIsThere()) {
+        if (hint.isKnownAbsent()) {
             return null;
         }
         if (hint.number() >= 0 && hint.hasDefaultPartitionKey()) {
@@ -223,20 +223,21 @@ final class StreamHeadCache {
         if (found.hasDefaultPartitionKey()) {
             return cache(partitionId, stream, headOf(streamId, version));
         }
-        PartitionKey listed = reader.archivedKeyOf(streamId, partitionId, version, found);
+        PartitionKey listed =
+                reader.partitionKeyOfArchivedStream(streamId, partitionId, version, found);
         if (listed != null) {
             return cache(
                     partitionId,
                     stream,
                     new StreamHead(version, listed, /* partitionSequence= */ 0));
         }
-        try (FrameCursor cursor = reader.cursorOfWriter()) {
+        try (FrameCursor cursor = reader.cursorForWriterThread()) {
             FrameReader frame = cursor.moveToHeader(found.location());
-            if (frame != null && !frame.kind().isHole()) {
+            if (frame != null && !frame.kind().isGapMarker()) {
                 // All events of a frame share one key, so there is no need to locate the event.
                 return cache(partitionId, stream, new StreamHead(version, frame.partitionKey(), 0));
             }
-            if (reader.moveToLast(cursor, streamId, stream, version, found) < 0) {
+            if (reader.moveToLastSurvivingEvent(cursor, streamId, stream, version, found) < 0) {
                 return new StreamHead(version, requestedKey, /* partitionSequence= */ 0);
             }
             PartitionKey key = cursor.frame().partitionKey();
@@ -264,7 +265,7 @@ final class StreamHeadCache {
             return true;
         }
         return MappedPageGuard.read(() -> {
-            try (FrameCursor cursor = reader.cursorOfWriter()) {
+            try (FrameCursor cursor = reader.cursorForWriterThread()) {
                 return reader.hasExpired(cursor, partitionId, streamId, head.streamVersion());
             }
         });
@@ -286,16 +287,18 @@ final class StreamHeadCache {
         if (version < 0) {
             return millis;
         }
-        try (FrameCursor cursor = reader.cursorOfWriter()) {
+        try (FrameCursor cursor = reader.cursorForWriterThread()) {
             long trimmed =
-                    reader.tombstones()
-                            .latestMillisIfEmptied(
+                    reader.tombstoneIndex()
+                            .lastTrimmedMillisIfEmpty(
                                     cursor, partitionId, streamId, version, found.location());
             if (trimmed != TrimTombstoneMetadata.UNKNOWN) {
                 return Math.max(millis, trimmed);
             }
             return endsBy(FrameLocation.segmentNumber(found.location()), millis)
-                            || reader.moveToLast(cursor, streamId, stream, version, found) < 0
+                            || reader.moveToLastSurvivingEvent(
+                                            cursor, streamId, stream, version, found)
+                                    < 0
                     ? millis
                     : Math.max(millis, cursor.timestampNanos() / BucketStore.NANOS_PER_MILLI);
         }
@@ -303,8 +306,8 @@ final class StreamHeadCache {
 
     /** Returns true if the segment has no event after {@code millis}, which saves a frame read. */
     private boolean endsBy(int segmentNumber, long millis) {
-        return reader.times()
-                .of(segmentNumber)
+        return reader.segmentTimeRanges()
+                .get(segmentNumber)
                 .filter(range -> range.lastNanos() / BucketStore.NANOS_PER_MILLI <= millis)
                 .isPresent();
     }

@@ -69,12 +69,12 @@ public final class UnopenedBucket implements AutoCloseable {
     }
 
     /** Builds the index of a segment whose successor exists. */
-    public void index(int segmentNumber, long heapBytes) throws IOException {
+    public void buildIndex(int segmentNumber, long heapBytes) throws IOException {
         reindex.build(segmentNumber, heapBytes);
     }
 
     /** Returns true if an indexed segment has user accounts, which keep the segment local. */
-    public boolean hasUsers(int segmentNumber) {
+    public boolean hasUserAccounts(int segmentNumber) {
         return segmentsWithUsers.contains(segmentNumber);
     }
 
@@ -88,27 +88,28 @@ public final class UnopenedBucket implements AutoCloseable {
     }
 
     /** Returns true if an indexed segment has a committed event of any of the streams. */
-    public boolean indexesAny(int segmentNumber, Collection<StreamKey> streams) throws IOException {
+    public boolean containsAnyStream(int segmentNumber, Collection<StreamKey> streams)
+            throws IOException {
         long[] keys =
                 streams.stream()
                         .flatMapToLong(key -> LongStream.of(key.high(), key.low()))
                         .toArray();
-        return reindex.indexes().hasAnyStream(segmentNumber, keys);
+        return reindex.indexes().containsAnyStream(segmentNumber, keys);
     }
 
     /** Returns the partitions' positions at the start of a segment. Throws if they are corrupt. */
     public List<SegmentCheckpoint.Position> checkpointOf(int segmentNumber) throws IOException {
-        return SegmentEntryIndex.checkpoint(reindex.files(), bucketId, segmentNumber);
+        return SegmentEntryIndex.readCheckpointPositions(reindex.files(), bucketId, segmentNumber);
     }
 
-    /** Describes the losses that {@link #index} has found. */
-    public Collection<String> losses() {
-        return reindex.damages().values();
+    /** Describes the losses that {@link #buildIndex} has found. */
+    public Collection<String> describeLosses() {
+        return reindex.corruptionByPartition().values();
     }
 
-    /** Returns true if {@link #index} has found that entries are lost. */
+    /** Returns true if {@link #buildIndex} has found that entries are lost. */
     public boolean hasLosses() {
-        return !losses().isEmpty();
+        return !describeLosses().isEmpty();
     }
 
     /**
@@ -117,16 +118,16 @@ public final class UnopenedBucket implements AutoCloseable {
      *
      * @return the reason for each partition that is offline
      */
-    public Map<Integer, String> indexInOrder(int sealedCount) throws IOException {
+    public Map<Integer, String> reindexAllInOrder(int sealedCount) throws IOException {
         CorruptionRecord corruptionRecord = CorruptionRecord.read(device, bucketId, List.of());
-        corruptionRecord.keepOnly(List.of());
+        corruptionRecord.retainOnly(List.of());
         corruptionRecord.save();
         try (BucketReindexer ordered = startReindex()) {
             for (int number = 0; number < sealedCount; number++) {
                 ordered.rebuild(number);
             }
             ordered.finish();
-            return ordered.damages();
+            return ordered.corruptionByPartition();
         }
     }
 
@@ -140,17 +141,17 @@ public final class UnopenedBucket implements AutoCloseable {
         return compressor.statusOf(segmentNumber).problem();
     }
 
-    public BucketArchiver archive() {
+    public BucketArchiver archiver() {
         return archive;
     }
 
     /** Renames a file over a segment's data file, and replaces any copy in cold storage. */
-    public void replace(SegmentId segment, String path) throws IOException {
+    public void replaceSegment(SegmentId segment, String path) throws IOException {
         try (BucketArchiver.SegmentLock _ =
                 archive.lockSegment(segment.segmentNumber(), () -> false)) {
-            ArchiveIntentLog.beforeReplacing(device, segment);
+            ArchiveIntentLog.recordReplaceIntent(device, segment);
             device.rename(path, segment.dataFile());
-            archive.afterErasing(segment, () -> false);
+            archive.afterCompaction(segment, () -> false);
         }
     }
 

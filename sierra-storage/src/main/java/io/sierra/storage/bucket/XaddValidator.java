@@ -84,7 +84,9 @@ final class XaddValidator {
         }
         long lastMillis = heads.notBeforeLast(millis - 1, partitionId, event.streamId(), head);
         if (version <= head.streamVersion()) {
-            return millis > lastMillis ? XaddIdFailures.notNextVersion(millis, version) : conflict;
+            return millis > lastMillis
+                    ? XaddIdFailures.versionMismatchError(millis, version)
+                    : conflict;
         }
         return millis < lastMillis ? MonotonicTimestamp.TOO_EARLY : conflict;
     }

@@ -68,7 +68,7 @@ final class CatalogueFileSet implements AutoCloseable {
      * @param generation distinguishes snapshots that end at the same position but differ in content
      * @param isComplete false if more files exist after a gap
      */
-    record FileSnapshot(List<CatalogueFile> files, long generation, boolean isComplete)
+    record FileSetView(List<CatalogueFile> files, long generation, boolean isComplete)
             implements AutoCloseable {
         /** Returns the position at which the first missing file starts. */
         CatalogueFileId.FilePosition end() {
@@ -122,13 +122,13 @@ final class CatalogueFileSet implements AutoCloseable {
     }
 
     /** Returns a snapshot of the readable files, which the caller must close. */
-    synchronized FileSnapshot snapshot() throws IOException {
+    synchronized FileSetView snapshot() throws IOException {
         if (closed) throw new IOException("the store is closed");
         List<CatalogueFile> found = upToGap(loadedFiles());
         for (CatalogueFile file : found) {
             var _ = file.tryRetain();
         }
-        return new FileSnapshot(found, generation, found.size() == loadedFiles().size());
+        return new FileSetView(found, generation, found.size() == loadedFiles().size());
     }
 
     /** Returns the ids of the readable files, without locking; empty before the first use. */
@@ -291,7 +291,7 @@ final class CatalogueFileSet implements AutoCloseable {
         List<CatalogueFile> found = new ArrayList<>();
         boolean succeeded = false;
         try {
-            int ended = index.tablesEnd().segment();
+            int ended = index.flushedPosition().segment();
             for (CatalogueFileId id : idsInDirectory()) {
                 if (id.end().segment() <= ended && canFollow(found, id)) openInto(found, id);
                 else device.delete(id.path());

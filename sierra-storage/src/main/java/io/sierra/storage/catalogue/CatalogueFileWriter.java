@@ -78,7 +78,7 @@ final class CatalogueFileWriter {
             if (!CatalogueRowBlock.isEmpty(block)) writeBlock();
             file.write(new CatalogueFileHeader(id, blockCount, firstNanos, lastNanos).encode(), 0);
             file.sync();
-            pacing.end(CatalogueFile.offsetOf(blockCount));
+            pacing.finish(CatalogueFile.offsetOf(blockCount));
         }
 
         /** Appends a row; returns true if the row started a new block. */
@@ -96,7 +96,7 @@ final class CatalogueFileWriter {
             CatalogueRowBlock.seal(block, id, blockCount);
             file.write(block, CatalogueFile.offsetOf(blockCount++));
             CatalogueRowBlock.reset(block);
-            pacing.keepPace(CatalogueFile.offsetOf(blockCount));
+            pacing.maybeThrottle(CatalogueFile.offsetOf(blockCount));
         }
     }
 }

@@ -99,9 +99,9 @@ final class CatalogueMaintainer implements AutoCloseable {
         IndexOptions options = index.options();
         buildTask =
                 new BackgroundTask("building " + name, options.listing(), options, this::runStep);
-        lanes = index.lanesFor(name, new MergeableFiles());
-        index.onSealed(buildTask::request);
-        buildTask.request();
+        lanes = index.newMergeScheduler(name, new MergeableFiles());
+        index.setFlushListener(buildTask::schedule);
+        buildTask.schedule();
     }
 
     SelectionIndex selections() {
@@ -112,19 +112,19 @@ final class CatalogueMaintainer implements AutoCloseable {
     void replace(CorruptCatalogueException e) throws IOException {
         files.drop(e);
         caughtUpTo = NOTHING;
-        buildTask.request();
+        buildTask.schedule();
     }
 
     /** Durably deletes the files of a segment and of all later ones, and rebuilds them. */
     void rebuildFrom(int segment) throws IOException {
         var _ = files.dropFrom(segment);
         caughtUpTo = NOTHING;
-        buildTask.request();
+        buildTask.schedule();
     }
 
     /** Returns true if some events may have a flushed index but no catalogue file. */
     boolean hasBacklog() {
-        return !caughtUpTo.equals(index.tablesEnd());
+        return !caughtUpTo.equals(index.flushedPosition());
     }
 
     /** Returns the message of the last failure, or null once the work has succeeded. */
@@ -145,7 +145,7 @@ final class CatalogueMaintainer implements AutoCloseable {
     /** Schedules these expiry deltas to be applied and then deleted. */
     void subtract(List<ExpiredRowFileStore.DeltaId> ids) {
         toSubtract.set(ids);
-        buildTask.request();
+        buildTask.schedule();
     }
 
     private boolean runStep() throws IOException {
@@ -160,7 +160,7 @@ final class CatalogueMaintainer implements AutoCloseable {
         if (requested.isEmpty()) return false;
         isCompacting = true;
         if (merges.get() > 0) return false; // the last merge to finish retries
-        try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
+        try (CatalogueFileSet.FileSetView held = files.snapshot()) {
             if (!held.isComplete() || !files.hasWhole(requested.getLast().segment())) return false;
             List<ExpiredRowFileStore.DeltaId> ids =
                     expired.list().stream().filter(requested::contains).toList();
@@ -174,23 +174,23 @@ final class CatalogueMaintainer implements AutoCloseable {
             return false;
         } finally {
             isCompacting = false;
-            lanes.request();
+            lanes.scheduleDueMerges();
         }
     }
 
     /** Builds the first missing file; returns true if another step should follow immediately. */
     private boolean buildNextFile() throws IOException {
-        BucketIndex.TablesEnd indexed = index.tablesEnd();
+        BucketIndex.TablesEnd indexed = index.flushedPosition();
         CatalogueFileId.FilePosition next;
         Map<Integer, Long> ends;
-        try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
+        try (CatalogueFileSet.FileSetView held = files.snapshot()) {
             next = held.end();
             ends = held.sequenceEnds();
         }
-        lanes.request();
+        lanes.scheduleDueMerges();
         int waiting = indexed.segment() - next.segment();
         long start = System.nanoTime();
-        long[] frames = index.framesOf(next.segment(), id -> ends.getOrDefault(id, 0L));
+        long[] frames = index.frameLocationsOf(next.segment(), id -> ends.getOrDefault(id, 0L));
         boolean fitsInOneFile = frames.length <= MAX_FRAMES || next.part() >= MAX_PARTS;
         if (waiting > 0 || frames.length > 0) {
             boolean isLate = waiting <= MAX_WAITING && frames.length > MAX_WAITING_FRAMES;
@@ -207,7 +207,7 @@ final class CatalogueMaintainer implements AutoCloseable {
         }
         if (waiting <= MAX_WAITING) return true;
         long workMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-        buildTask.requestAfter(PAUSE_FACTOR * workMillis);
+        buildTask.scheduleAfter(PAUSE_FACTOR * workMillis);
         return false;
     }
 
@@ -240,12 +240,12 @@ final class CatalogueMaintainer implements AutoCloseable {
             EventRowAggregator rows,
             WritePace pace)
             throws IOException {
-        if (!index.mayHaveExpired()) {
+        if (!index.mayHaveExpiredEvents()) {
             write(id, rows.cursor(), () -> pace);
             return;
         }
         RowCursor marked;
-        try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
+        try (CatalogueFileSet.FileSetView held = files.snapshot()) {
             if (!held.end().equals(place)) return; // an earlier file was dropped
             marked = FirstStreamRowFlagger.mark(rows, held, _ -> false, reader);
         } catch (CorruptCatalogueException e) {
@@ -276,12 +276,12 @@ final class CatalogueMaintainer implements AutoCloseable {
         }
 
         @Override
-        public Set<SegmentRange> shrunken() {
+        public Set<SegmentRange> shrunkenFiles() {
             return files.shrunken();
         }
 
         @Override
-        public int unjoined() {
+        public int unjoinedSegmentCount() {
             return (int) lastParts().count();
         }
 
@@ -290,7 +290,7 @@ final class CatalogueMaintainer implements AutoCloseable {
         }
 
         @Override
-        public boolean joinNext(Supplier<WritePace> pace) throws IOException {
+        public boolean joinNextSegmentParts(Supplier<WritePace> pace) throws IOException {
             Optional<CatalogueFileId> last = lastParts().findFirst();
             return last.isPresent() && merge(last.get().segments(), pace);
         }
@@ -304,13 +304,13 @@ final class CatalogueMaintainer implements AutoCloseable {
                 return isMerged;
             } finally {
                 merges.decrementAndGet();
-                if (isCompacting || (isMerged && !toSubtract.get().isEmpty())) buildTask.request();
+                if (isCompacting || (isMerged && !toSubtract.get().isEmpty())) buildTask.schedule();
             }
         }
 
         private boolean mergeFiles(SegmentRange range, Supplier<WritePace> pace)
                 throws IOException {
-            try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
+            try (CatalogueFileSet.FileSetView held = files.snapshot()) {
                 if (held.end().segment() <= range.last()) return false; // an input was dropped
                 List<CatalogueFile> inputs = CatalogueFileSet.within(range, held.files());
                 if (inputs.size() == 1) return false; // dropped and rebuilt as one file

@@ -69,7 +69,8 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
      * partition.
      */
     static long day(long timestampNanos, int partitionId) {
-        return (EventCountAccumulator.dayOf(timestampNanos) + DAY_BIAS) << Short.SIZE | partitionId;
+        return (EventCountAccumulator.epochDayOf(timestampNanos) + DAY_BIAS) << Short.SIZE
+                | partitionId;
     }
 
     CatalogueRowKind kind() {
@@ -99,7 +100,7 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
 
     /**
      * Returns the day of a {@link CatalogueRowKind#DAY} row; see {@link
-     * EventCountAccumulator#dayOf}.
+     * EventCountAccumulator#epochDayOf}.
      */
     long day() {
         return (number() >>> Short.SIZE) - DAY_BIAS;

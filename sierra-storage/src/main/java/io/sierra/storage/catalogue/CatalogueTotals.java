@@ -98,11 +98,11 @@ public final class CatalogueTotals {
     /**
      * Returns the number of events, without the hidden records and those that compaction removed.
      */
-    public long events(int partitionId) {
+    public long eventCount(int partitionId) {
         return events.getOrDefault(partitionId, 0L);
     }
 
-    public long hiddenStreams() {
+    public long hiddenStreamCount() {
         return hiddenStreams;
     }
 }

@@ -34,20 +34,21 @@ final class ExpiredEventSubtractor {
     /** Creates a filter for one request. Must be called before the request reads any rows. */
     ExpiredEventSubtractor(BucketReader reader, Map<Integer, Watermark> watermarks) {
         this.reader = reader;
-        watermarks.forEach((partitionId, watermark) -> ends.put(partitionId, watermark.end()));
-        this.tombstones = reader.erasures();
+        watermarks.forEach(
+                (partitionId, watermark) -> ends.put(partitionId, watermark.endSequence()));
+        this.tombstones = reader.pendingTombstones();
     }
 
     /** Opens a cursor over all rows, starting at a given key. */
     interface RowSource {
-        RowCursor from(CatalogueRow first) throws IOException;
+        RowCursor openCursorAt(CatalogueRow first) throws IOException;
     }
 
     /** Returns the number of unexpired events, given a stream's fully merged row. */
     long eventsLeft(CatalogueRow stream) throws IOException {
-        if (!tombstones.hasExpiries()) return stream.events();
+        if (!tombstones.hasExpiryTombstones()) return stream.events();
         StreamId id = StreamId.ofUtf8(stream.name());
-        if (!tombstones.mayExpire(id, stream.partitionId())) return stream.events();
+        if (!tombstones.mayHaveExpiredEvents(id, stream.partitionId())) return stream.events();
         long end = stream.lastVersion() + 1;
         long[] first = {end};
         // Apply all trims up to the row's last event, but none after an event that the row lacks.
@@ -77,7 +78,7 @@ final class ExpiredEventSubtractor {
      */
     void subtract(RowSource rows, CatalogueRow first, CatalogueRow end, RowCountAccumulator tally)
             throws IOException {
-        if (!tombstones.hasExpiries()) return;
+        if (!tombstones.hasExpiryTombstones()) return;
         for (CatalogueRow stream : affectedStreams(rows)) {
             if (stream.compareTo(first) >= 0
                     && stream.compareTo(end) < 0
@@ -108,7 +109,7 @@ final class ExpiredEventSubtractor {
             RowSource rows, byte[] first, Predicate<byte[]> matches, Set<CatalogueRow> found)
             throws IOException {
         if (found.size() > MAX_STREAMS) return;
-        RowCursor cursor = rows.from(CatalogueRow.of(CatalogueRowKind.STREAM, first, 0));
+        RowCursor cursor = rows.openCursorAt(CatalogueRow.of(CatalogueRowKind.STREAM, first, 0));
         CatalogueRow row = cursor.next();
         while (row != null && matches.test(row.name()) && found.size() <= MAX_STREAMS) {
             found.add(row.copy());

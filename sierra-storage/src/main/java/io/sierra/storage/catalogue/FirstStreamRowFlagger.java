@@ -23,7 +23,7 @@ final class FirstStreamRowFlagger {
      */
     static RowCursor mark(
             EventRowAggregator rows,
-            CatalogueFileSet.FileSnapshot files,
+            CatalogueFileSet.FileSetView files,
             Predicate<CatalogueRow> isKnown,
             BucketReader reader)
             throws IOException {

@@ -48,23 +48,25 @@ final class InMemoryRowTable {
         for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
             int id = partition.getKey();
             if (partitions.test(id)) {
-                long end = partition.getValue().end();
+                long end = partition.getValue().endSequence();
                 SequenceJumps jumps = reader.jumps(id, end);
-                events += jumps.countBefore(end) - jumps.countBefore(next.getOrDefault(id, 0L));
+                events +=
+                        jumps.countSequencesBefore(end)
+                                - jumps.countSequencesBefore(next.getOrDefault(id, 0L));
             }
         }
         return events;
     }
 
     /** Scans the events committed since the last call. {@code files} precede this table. */
-    synchronized void catchUp(IntPredicate partitions, CatalogueFileSet.FileSnapshot files)
+    synchronized void catchUp(IntPredicate partitions, CatalogueFileSet.FileSetView files)
             throws IOException {
         EventRowAggregator added = new EventRowAggregator();
         Map<Integer, Long> ends = new HashMap<>();
         for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
             int id = partition.getKey();
             long first = next.getOrDefault(id, 0L);
-            long end = partition.getValue().end();
+            long end = partition.getValue().endSequence();
             if (first >= end || !partitions.test(id)) continue;
             var _ =
                     reader.scanPartition(

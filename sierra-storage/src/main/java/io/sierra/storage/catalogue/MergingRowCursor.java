@@ -45,12 +45,12 @@ final class MergingRowCursor implements RowCursor {
     public @Nullable CatalogueRow next() throws IOException {
         if (!hasMore) return null;
         CatalogueRow row = take();
-        while (hasMore && heap.first().row().hasKeyOf(row)) row = row.with(take());
+        while (hasMore && heap.current().row().hasKeyOf(row)) row = row.with(take());
         return row;
     }
 
     private CatalogueRow take() throws IOException {
-        CatalogueRow row = heap.first().row();
+        CatalogueRow row = heap.current().row();
         hasMore = heap.next();
         return row;
     }

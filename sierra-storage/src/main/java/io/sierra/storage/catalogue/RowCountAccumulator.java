@@ -48,8 +48,8 @@ final class RowCountAccumulator {
 
         switch (row.kind()) {
             case PARTITION -> tally.add(row.value(2), row.value(1));
-            case NAME -> tally.addName(row.name(), row.value(0));
-            case DAY -> tally.addDay(row.day(), row.value(0));
+            case NAME -> tally.addCountForName(row.name(), row.value(0));
+            case DAY -> tally.addCountForDay(row.day(), row.value(0));
             case EXPIRED, SEGMENT, STREAM, SUM ->
                     throw new IllegalStateException(
                             "expected a PARTITION, NAME or DAY row, but got " + row.kind());

@@ -78,7 +78,7 @@ final class SegmentCatalogueRowBuilder {
                 cursor,
                 frame -> {
                     while (frame.nextEvent()) {
-                        if (!frame.isExpired() && tombstones.expire(frame)) {
+                        if (!frame.isExpired() && tombstones.isExpired(frame)) {
                             rows.add(cursor);
                             rows.addExpired(
                                     segment, frame.partitionId(), 1, frame.partitionSequence() + 1);
@@ -116,7 +116,7 @@ final class SegmentCatalogueRowBuilder {
                 throw new IOException("building the stream list was canceled");
             }
             try {
-                FrameReader frame = cursor.moveToUnlessGone(locations[i]);
+                FrameReader frame = cursor.moveToUnlessCompacted(locations[i]);
                 if (frame == null) continue;
                 frame.rewindEvents();
                 visitor.accept(frame);

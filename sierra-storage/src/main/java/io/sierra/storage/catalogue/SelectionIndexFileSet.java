@@ -95,9 +95,8 @@ final class SelectionIndexFileSet {
         if (isLoaded) {
             return;
         }
-        int buckets =
-                StoreMetadata.readIfUndamaged(device).map(StoreMetadata::bucketCount).orElse(1);
-        maxHeapBytes = Share.SELECTION_INDEX.bytes() / buckets;
+        int buckets = StoreMetadata.readIfIntact(device).map(StoreMetadata::bucketCount).orElse(1);
+        maxHeapBytes = Share.SELECTION_INDEX.limitBytes() / buckets;
         List<CatalogueFileId> ids =
                 device.list(CatalogueFileId.directory(bucketId)).stream()
                         .flatMap(name -> idOf(name).stream())
@@ -110,7 +109,7 @@ final class SelectionIndexFileSet {
     }
 
     private void load(CatalogueFileId id) throws IOException {
-        if (id.end().segment() <= index.tablesEnd().segment()
+        if (id.end().segment() <= index.flushedPosition().segment()
                 && !(id.isPart() && isComplete(id.firstSegment()))) {
             try {
                 SelectionIndexFile file = SelectionIndexFile.open(device, storeId, pathOf(id));
@@ -235,7 +234,7 @@ final class SelectionIndexFileSet {
         SelectionIndexFile whole = filesOf(segment).get(wholeOf(segment));
         if (whole != null) {
             try {
-                expiredCounts.put(segment, selections.summarize(whole));
+                expiredCounts.put(segment, selections.recordFileSummary(whole));
                 retired.put(segment, whole.sparseTable());
             } catch (IOException e) {
                 warnOfRebuild(whole.path(), e);

@@ -101,7 +101,7 @@ final class SelectionIndexMaintainer implements SelectionIndex.Maintainer, AutoC
 
     /** Schedules the work for the segments that the catalogue has completed or compacted. */
     void request() {
-        task.request();
+        task.schedule();
     }
 
     @Override
@@ -111,15 +111,15 @@ final class SelectionIndexMaintainer implements SelectionIndex.Maintainer, AutoC
     }
 
     @Override
-    public void onUnreadable(String path) {
+    public void onUnreadableFile(String path) {
         suspect.add(files.segmentOf(path));
-        task.request();
+        task.schedule();
     }
 
     @Override
-    public void onNeeded(int segment) {
+    public void onIndexFileNeeded(int segment) {
         if (unread.containsKey(segment) && wantedColdSegments.add(segment)) {
-            task.request();
+            task.schedule();
         }
     }
 
@@ -139,7 +139,7 @@ final class SelectionIndexMaintainer implements SelectionIndex.Maintainer, AutoC
 
     private boolean runStep() throws IOException {
         long[] expiredEvents;
-        try (CatalogueFileSet.FileSnapshot held = catalogue.snapshot()) {
+        try (CatalogueFileSet.FileSetView held = catalogue.snapshot()) {
             expiredEvents = held.expiredEvents();
         }
         int expiredEnd = expiredEvents.length;
@@ -159,7 +159,7 @@ final class SelectionIndexMaintainer implements SelectionIndex.Maintainer, AutoC
             }
         }
         if (!unread.isEmpty()) {
-            readTask.request();
+            readTask.schedule();
         }
         return false;
     }
@@ -207,7 +207,7 @@ final class SelectionIndexMaintainer implements SelectionIndex.Maintainer, AutoC
             lastTried = next.get().getKey();
             SelectionIndexBuilder contents = MappedPageGuard.read(() -> readSegment(lastTried));
             rebuilt.set(new Rebuilt(lastTried, next.get().getValue(), contents));
-            task.request();
+            task.schedule();
         }
         return false;
     }
@@ -220,7 +220,7 @@ final class SelectionIndexMaintainer implements SelectionIndex.Maintainer, AutoC
         SelectionIndexBuilder builder = new SelectionIndexBuilder();
         try (FrameCursor cursor = reader.cursor()) {
             new SegmentCatalogueRowBuilder(segment, task::isClosed)
-                    .forEachFrame(index.framesOf(segment), cursor, builder::add);
+                    .forEachFrame(index.frameLocationsOf(segment), cursor, builder::add);
         }
         builder.joinChunks();
         return builder;

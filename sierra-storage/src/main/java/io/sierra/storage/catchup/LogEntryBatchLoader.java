@@ -103,7 +103,7 @@ final class LogEntryBatchLoader {
     }
 
     private LogEntryBatch load(Request request) {
-        PagePreloader.refresh();
+        PagePreloader.invalidateResidencyCache();
         try (FrameCursor cursor = cursors.get()) {
             cursor.setSequential(/* sequential= */ true, /* isBackwards= */ false);
             return MappedPageGuard.read(() -> read(request, cursor));
@@ -123,7 +123,7 @@ final class LogEntryBatchLoader {
                 break;
             }
             FrameReader frame =
-                    cursor.moveToUnlessGone(FrameLocation.pack(request.segment, offset));
+                    cursor.moveToUnlessCompacted(FrameLocation.pack(request.segment, offset));
             if (frame == null || !holds(frame, request.partitionId, next)) {
                 break; // compaction has merged frames since the segment was scanned
             }

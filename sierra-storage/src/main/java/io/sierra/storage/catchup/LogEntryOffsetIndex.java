@@ -77,7 +77,7 @@ public final class LogEntryOffsetIndex {
         }
     }
 
-    public boolean has(long logIndex) {
+    public boolean contains(long logIndex) {
         return logIndex >= firstIndex && logIndex < endIndex();
     }
 
@@ -96,7 +96,7 @@ public final class LogEntryOffsetIndex {
         return (int) (next < runs.size() ? Math.min(position, runs.getInt(next)) : position);
     }
 
-    /** Returns the file offset of an entry for which {@link #has} is true. */
+    /** Returns the file offset of an entry for which {@link #contains} is true. */
     public long fileOffset(long logIndex) {
         return fileOffsets(logIndex, logIndex, 1)[0];
     }

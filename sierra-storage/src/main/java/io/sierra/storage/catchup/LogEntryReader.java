@@ -95,7 +95,9 @@ final class LogEntryReader implements AutoCloseable {
                 if (mayBeArchived(partitionId, logIndex)) {
                     return isFetched(partitionId, logIndex);
                 }
-                int number = locator.find(partitionId, logIndex, archive.end(), lastSegment);
+                int number =
+                        locator.find(
+                                partitionId, logIndex, archive.archivedSegmentsEnd(), lastSegment);
                 if (!segments.containsKey(number) && !claimScan(number)) {
                     return false;
                 }
@@ -117,7 +119,7 @@ final class LogEntryReader implements AutoCloseable {
     }
 
     private boolean mayBeArchived(int partitionId, long logIndex) throws IOException {
-        int end = archive.end();
+        int end = archive.archivedSegmentsEnd();
         return end > 0 && locator.isBefore(end, partitionId, logIndex);
     }
 
@@ -125,7 +127,7 @@ final class LogEntryReader implements AutoCloseable {
     private boolean isFetched(int partitionId, long logIndex) {
         ArchiveScan last = fetch;
         if (last == null) {
-            int end = archive.end();
+            int end = archive.archivedSegmentsEnd();
             fetch =
                     new ArchiveScan(
                             partitionId,
@@ -196,7 +198,9 @@ final class LogEntryReader implements AutoCloseable {
         segment.isSuccessorChecked = true;
         try {
             boolean fitsInCache = segment.heapBytes() < MAX_HEAP_BYTES / 4;
-            if (fitsInCache && next >= archive.end() && !segments.containsKey(next)) {
+            if (fitsInCache
+                    && next >= archive.archivedSegmentsEnd()
+                    && !segments.containsKey(next)) {
                 startScan(segment(next, lastSegment), Long.MAX_VALUE);
                 isScanningAhead = true;
             }
@@ -282,7 +286,7 @@ final class LogEntryReader implements AutoCloseable {
         try {
             return read(segment, partitionId, logIndex, maxBytes, writtenEnd);
         } catch (IOException e) {
-            if (!archive.areIn(segment.number())) {
+            if (!archive.isArchived(segment.number())) {
                 throw e;
             }
             // Handles stay stale after a remount. A new scan distinguishes that from corruption.
@@ -332,7 +336,7 @@ final class LogEntryReader implements AutoCloseable {
 
     private SegmentEntryIndex findSegmentWith(int partitionId, long logIndex, int lastSegment)
             throws IOException {
-        int first = mayBeArchived(partitionId, logIndex) ? 0 : archive.end();
+        int first = mayBeArchived(partitionId, logIndex) ? 0 : archive.archivedSegmentsEnd();
         return segment(locator.find(partitionId, logIndex, first, lastSegment), lastSegment);
     }
 
@@ -341,7 +345,8 @@ final class LogEntryReader implements AutoCloseable {
         try {
             return mayBeArchived(partitionId, logIndex)
                     ? locator.estimate(partitionId, logIndex)
-                    : locator.find(partitionId, logIndex, archive.end(), lastSegment);
+                    : locator.find(
+                            partitionId, logIndex, archive.archivedSegmentsEnd(), lastSegment);
         } catch (IOException _) {
             return lastSegment; // read() reports the error
         }
@@ -383,7 +388,7 @@ final class LogEntryReader implements AutoCloseable {
 
     void evictArchived() {
         for (SegmentEntryIndex segment : List.copyOf(segments.values())) {
-            if (archive.areIn(segment.number())) {
+            if (archive.isArchived(segment.number())) {
                 evict(segment);
             }
         }

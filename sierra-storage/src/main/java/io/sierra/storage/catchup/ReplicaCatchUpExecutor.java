@@ -43,7 +43,7 @@ final class ReplicaCatchUpExecutor implements Executor {
                 .daemon()
                 .name("sierra-history")
                 .unstarted(() -> {
-                    ThreadPriorityLowerer.takeForThisThread();
+                    ThreadPriorityLowerer.lowerCurrentThread();
                     worker.run();
                 });
     }

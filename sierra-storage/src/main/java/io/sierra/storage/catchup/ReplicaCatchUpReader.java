@@ -54,10 +54,13 @@ public final class ReplicaCatchUpReader {
         this.stored = new LogEntryReader(bucketId, files, logs, archive, thread);
         this.localLoader =
                 new LogEntryBatchLoader(
-                        archive::cursor, thread, thread::signalResult, this::jobBytes);
+                        archive::openCursor, thread, thread::signalResult, this::jobBytes);
         this.coldLoader =
                 new LogEntryBatchLoader(
-                        archive::cursor, archive.executor(), thread::signalResult, this::jobBytes);
+                        archive::openCursor,
+                        archive.executor(),
+                        thread::signalResult,
+                        this::jobBytes);
     }
 
     /**
@@ -76,28 +79,30 @@ public final class ReplicaCatchUpReader {
      * Otherwise starts to read the entry; ask again after {@link #poll} has returned true, or at
      * the next heartbeat.
      */
-    public boolean isLoaded(int partitionId, long logIndex) {
+    public boolean checkOrStartLoad(int partitionId, long logIndex) {
         LogEntryBatch batch = cache.find(partitionId, logIndex);
         if (batch != null) {
-            return !batch.entries().isEmpty() || isLocated(partitionId, logIndex);
+            return !batch.entries().isEmpty() || checkOrStartLocate(partitionId, logIndex);
         }
         if (requested.contains(new Position(partitionId, logIndex))
-                || !isLocated(partitionId, logIndex)) {
+                || !checkOrStartLocate(partitionId, logIndex)) {
             return false;
         }
         return !isCommitted(partitionId, logIndex) || !request(partitionId, logIndex);
     }
 
     /** Returns true if reading the entry needs no long scan. Otherwise starts the scan. */
-    public boolean isLocated(int partitionId, long logIndex) {
-        return stored.isLocated(partitionId, logIndex, lastSegment(), writer.writtenEnd());
+    public boolean checkOrStartLocate(int partitionId, long logIndex) {
+        return stored.isLocated(partitionId, logIndex, lastSegment(), writer.writtenEndOffset());
     }
 
     /** Requests the batch that starts at a located entry; returns false if the entry is missing. */
     private boolean request(int partitionId, long logIndex) {
         SegmentEntryIndex segment;
         try {
-            segment = stored.segmentWith(partitionId, logIndex, lastSegment(), writer.writtenEnd());
+            segment =
+                    stored.segmentWith(
+                            partitionId, logIndex, lastSegment(), writer.writtenEndOffset());
         } catch (IOException _) {
             return false; // read() reports the error
         }
@@ -110,9 +115,10 @@ public final class ReplicaCatchUpReader {
                 segment.offsets(
                         partitionId,
                         logIndex,
-                        logs.apply(partitionId).confirmedLogIndex(),
+                        logs.apply(partitionId).committedLogIndex(),
                         bytes / FrameLayout.HEADER_LENGTH);
-        LogEntryBatchLoader loader = archive.areIn(segment.number()) ? coldLoader : localLoader;
+        LogEntryBatchLoader loader =
+                archive.isArchived(segment.number()) ? coldLoader : localLoader;
         loader.add(
                 new LogEntryBatchLoader.Request(
                         partitionId, logIndex, segment.number(), offsets, bytes));
@@ -121,7 +127,9 @@ public final class ReplicaCatchUpReader {
         return true;
     }
 
-    /** Collects the finished reads; returns true if {@link #isLoaded} may have a new answer. */
+    /**
+     * Collects the finished reads; returns true if {@link #checkOrStartLoad} may have a new answer.
+     */
     public boolean poll() {
         if (thread.needsOwner()) {
             thread.runNext();
@@ -168,7 +176,8 @@ public final class ReplicaCatchUpReader {
         LogEntryBatch batch = cache.find(partitionId, logIndex);
         if (batch == null || batch.entries().isEmpty()) {
             cache.evict(partitionId, logIndex);
-            return stored.read(partitionId, logIndex, maxBytes, lastSegment(), writer.writtenEnd());
+            return stored.read(
+                    partitionId, logIndex, maxBytes, lastSegment(), writer.writtenEndOffset());
         }
         List<EncodedEntry> entries = batch.from(logIndex, maxBytes);
         if (maxBytes > 0) { // not a probe or the lookup of a term
@@ -186,7 +195,7 @@ public final class ReplicaCatchUpReader {
 
     private void readAhead(int partitionId, long logIndex) {
         if (isCommitted(partitionId, logIndex) && cache.lengthBytes() < maxCacheBytes / 2) {
-            var _ = isLoaded(partitionId, logIndex);
+            var _ = checkOrStartLoad(partitionId, logIndex);
         }
     }
 
@@ -200,11 +209,11 @@ public final class ReplicaCatchUpReader {
     }
 
     private boolean isCommitted(int partitionId, long logIndex) {
-        return logIndex <= logs.apply(partitionId).confirmedLogIndex();
+        return logIndex <= logs.apply(partitionId).committedLogIndex();
     }
 
     private int lastSegment() {
-        return writer.segments() - 1;
+        return writer.segmentCount() - 1;
     }
 
     /** Discards all entries and closes all files, because segments may have been replaced. */

@@ -54,7 +54,7 @@ public final class SegmentEntryIndex implements AutoCloseable {
     private final boolean isSealed;
 
     /** The committed ends by partition, from the next checkpoint; empty if not sealed. */
-    private final Map<Integer, SegmentCheckpoint.Position> confirmedEnds = new HashMap<>();
+    private final Map<Integer, SegmentCheckpoint.Position> committedEnds = new HashMap<>();
 
     private final BucketFiles files;
     private final LogWalk walk = new LogWalk(List.of(), new LogWalk.Listener() {});
@@ -80,36 +80,36 @@ public final class SegmentEntryIndex implements AutoCloseable {
 
     SegmentEntryIndex(BucketFiles files, int bucketId, int number, boolean isSealed)
             throws IOException {
-        SegmentId segment = files.segment(bucketId, number);
+        SegmentId segment = files.segmentId(bucketId, number);
         this.files = files;
         this.number = number;
         this.isSealed = isSealed;
         if (isSealed) {
-            checkpoint(files, bucketId, number + 1)
-                    .forEach(end -> confirmedEnds.put(end.partitionId(), end));
+            readCheckpointPositions(files, bucketId, number + 1)
+                    .forEach(end -> committedEnds.put(end.partitionId(), end));
         }
         // A scan step discards the rest of its last read, so one read just covers a short step.
         long blocks = files.segmentSizeBytes() / MIN_STEPS / FileWindow.BLOCK_BYTES + 2;
         int chunkBytes = (int) Math.min(CHUNK_BYTES, blocks * FileWindow.BLOCK_BYTES);
         DeviceFile file = files.device().openForReading(segment.dataFile());
-        this.isCompressed = file.compression() != null;
+        this.isCompressed = file.compressedSegment() != null;
         this.entrySearch = open(file, segment, chunkBytes);
     }
 
     private static ValidFrameFinder open(DeviceFile file, SegmentId segment, int chunkBytes) {
-        int length = Math.max(chunkBytes, file.blockBytes());
+        int length = Math.max(chunkBytes, file.alignmentBytes());
         return new ValidFrameFinder(segment, file.name(), new FileWindow(file, _ -> {}, length));
     }
 
     /** Returns the partitions' positions at the start of a segment. Throws if they are corrupt. */
-    public static List<SegmentCheckpoint.Position> checkpoint(
+    public static List<SegmentCheckpoint.Position> readCheckpointPositions(
             BucketFiles files, int bucketId, int number) throws IOException {
-        SegmentId segment = files.segment(bucketId, number);
+        SegmentId segment = files.segmentId(bucketId, number);
         DeviceFile file = files.device().openForReading(segment.dataFile());
         try (ValidFrameFinder search = open(file, segment, FileWindow.BLOCK_BYTES)) {
             List<SegmentCheckpoint.Position> positions = search.checkpoint();
             if (positions == null) {
-                throw search.checkpointProblem();
+                throw search.corruptCheckpointError();
             }
             return positions;
         }
@@ -148,49 +148,50 @@ public final class SegmentEntryIndex implements AutoCloseable {
         if (readEnd >= end) {
             return;
         }
-        entrySearch.forget();
+        entrySearch.invalidate();
         hasEnded = true; // stays true if the scan throws
         // Reuse the open handle: compaction may have replaced the file at this path.
-        FrameWalk frames = FrameWalk.upTo(entrySearch, isSealed ? dataEnd() : end).from(readEnd);
+        FrameWalk frames =
+                FrameWalk.upTo(entrySearch, isSealed ? dataEnd() : end).startingAt(readEnd);
         while (readEnd < end && frames.next()) {
-            CorruptRange damage = frames.damage();
-            if (damage == null) {
+            CorruptRange corruption = frames.corruptRange();
+            if (corruption == null) {
                 add(frames.frame());
             } else {
-                walk.noteDamage(damage);
-                corruptOffset = corruptOffset < 0 ? damage.start() : corruptOffset;
+                walk.recordCorruption(corruption);
+                corruptOffset = corruptOffset < 0 ? corruption.start() : corruptOffset;
             }
             readEnd = frames.fileOffset();
         }
-        entrySearch.forget();
+        entrySearch.invalidate();
         hasEnded = readEnd < end;
         heapBytes = partitions.values().stream().mapToLong(LogEntryOffsetIndex::heapBytes).sum();
         if (isSealed && hasEnded) {
             readEnd = Long.MAX_VALUE;
             partitions.forEach(
-                    (id, entries) -> entries.truncateAfter(confirmedEnd(id).lastLogIndex()));
-            excludeUnless(id -> walk.fits(confirmedEnd(id)));
+                    (id, entries) -> entries.truncateAfter(committedEnd(id).lastLogIndex()));
+            excludeUnless(id -> walk.isValidLogEnd(committedEnd(id)));
         }
     }
 
     private long dataEnd() throws IOException {
         if (dataEnd < 0) {
             long recorded =
-                    SegmentEnd.dataEndOf(
+                    SegmentEnd.readDataEndOffset(
                             files.device(), entrySearch.frame().segment(), files.storeId());
             dataEnd = recorded == FrameWalk.UNKNOWN_END ? entrySearch.lengthBytes() : recorded;
         }
         return dataEnd;
     }
 
-    private SegmentCheckpoint.Position confirmedEnd(int partitionId) {
-        return confirmedEnds.getOrDefault(
-                partitionId, SegmentCheckpoint.Position.none(partitionId));
+    private SegmentCheckpoint.Position committedEnd(int partitionId) {
+        return committedEnds.getOrDefault(
+                partitionId, SegmentCheckpoint.Position.empty(partitionId));
     }
 
     private void add(FrameReader frame) {
-        walk.followAllIn(frame);
-        walk.follow(frame);
+        walk.trackPartitionsIn(frame);
+        walk.replayFrame(frame);
         if (frame.kind().isLogEntry()) {
             partitions
                     .computeIfAbsent(frame.partitionId(), _ -> new LogEntryOffsetIndex())
@@ -203,7 +204,7 @@ public final class SegmentEntryIndex implements AutoCloseable {
         excludeUnless(id -> {
             SegmentCheckpoint.Position scanned = walk.positionOf(id);
             SegmentCheckpoint.Position known = logs.apply(id).positionAfter(scanned.lastLogIndex());
-            return walk.isWhole(id)
+            return walk.isIntact(id)
                     || (known.lastLogIndex() == scanned.lastLogIndex()
                             && known.digest() == scanned.digest());
         });
@@ -215,7 +216,7 @@ public final class SegmentEntryIndex implements AutoCloseable {
         }
         incompletePartitions.clear();
         for (int id : partitions.keySet()) {
-            if (walk.lossOf(id) != null || !isEndProven.test(id)) {
+            if (walk.lossReasonOf(id) != null || !isEndProven.test(id)) {
                 incompletePartitions.add(id);
             }
         }
@@ -233,7 +234,7 @@ public final class SegmentEntryIndex implements AutoCloseable {
     boolean has(int partitionId, long logIndex) {
         LogEntryOffsetIndex entries = partitions.get(partitionId);
         return entries != null
-                && entries.has(logIndex)
+                && entries.contains(logIndex)
                 && !incompletePartitions.contains(partitionId)
                 && (!isSealed || readEnd == Long.MAX_VALUE);
     }
@@ -246,8 +247,8 @@ public final class SegmentEntryIndex implements AutoCloseable {
     /** Reads an entry for which {@link #has} is true. */
     EncodedEntry entry(int partitionId, long logIndex) throws IOException {
         long offset = entriesOf(partitionId).fileOffset(logIndex);
-        if (entrySearch.lookExactly(offset) != Verdict.VALID) {
-            throw entrySearch.problemAt(offset);
+        if (entrySearch.validateWithoutReadAhead(offset) != Verdict.VALID) {
+            throw entrySearch.corruptionErrorAt(offset);
         }
         return EncodedEntry.copyOf(entrySearch.frame());
     }

@@ -50,7 +50,7 @@ final class SegmentLocator {
 
     private List<SegmentCheckpoint.Position> checkpointOf(int segment) throws IOException {
         try {
-            return SegmentEntryIndex.checkpoint(files, bucketId, segment);
+            return SegmentEntryIndex.readCheckpointPositions(files, bucketId, segment);
         } catch (IOException e) {
             onUnreadable.accept(FrameLocation.pack(segment, SegmentHeader.LENGTH_BYTES));
             throw e;

@@ -109,8 +109,8 @@ final class BucketCheck implements LogWalk.Listener {
         } else {
             verifyRuns();
         }
-        logs.end().forEach(listener::found);
-        files.damageNotes(bucketId).forEach(this::reportOfflinePartition);
+        logs.end().forEach(listener::onFinding);
+        files.corruptionByPartition(bucketId).forEach(this::reportOfflinePartition);
         return counts(streams);
     }
 
@@ -125,7 +125,7 @@ final class BucketCheck implements LogWalk.Listener {
             if (segmentNumber + 1 < list.size() && segment.hasSuccessor()) {
                 checkBeginning(list.get(segmentNumber + 1));
             }
-            logs.end().forEach(listener::found);
+            logs.end().forEach(listener::onFinding);
         }
         return counts(/* streams= */ 0);
     }
@@ -141,13 +141,13 @@ final class BucketCheck implements LogWalk.Listener {
      */
     private void reportExpiryWithoutTombstone(int segmentsRead) throws IOException {
         if (gone.uncoveredGoneFrames().isEmpty()
-                || files.meta().features().contains(FormatFeatures.REPLICAS)
+                || files.metadata().features().contains(FormatFeatures.REPLICAS)
                 || (running && files.segments(bucketId).size() > segmentsRead)) {
             return;
         }
         for (var uncovered : gone.uncoveredGoneFrames().entrySet()) {
             int partitionId = uncovered.getKey();
-            if (walk.isWhole(partitionId)
+            if (walk.isIntact(partitionId)
                     && !withLosses.contains(partitionId)
                     && !IncompletePartitionMarker.exists(files.device(), partitionId)) {
                 logs.onProblem(
@@ -159,15 +159,15 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     /** Reports an offline partition: as a note if its corruption was found, else a finding. */
-    private void reportOfflinePartition(int partitionId, String damage) {
+    private void reportOfflinePartition(int partitionId, String corruption) {
         String file = files.describe(SegmentId.bucketDirectory(bucketId) + "/damage.json");
-        String text = "%s: partition %d is offline: %s".formatted(file, partitionId, damage);
+        String text = "%s: partition %d is offline: %s".formatted(file, partitionId, corruption);
         if (offline.contains(partitionId)
                 || (files.partitionIds(bucketId).contains(partitionId)
-                        && !walk.isWhole(partitionId))) {
-            listener.noted(text);
+                        && !walk.isIntact(partitionId))) {
+            listener.onNote(text);
         } else {
-            listener.found(new StoreCheckFinding(Kind.NOTE, file, 0, text, List.of()));
+            listener.onFinding(new StoreCheckFinding(Kind.NOTE, file, 0, text, List.of()));
         }
     }
 
@@ -177,15 +177,15 @@ final class BucketCheck implements LogWalk.Listener {
             case SEALED, OPEN -> checkFrames(segment);
             case MISSING -> {
                 String problem =
-                        files.isMissing(bucketId)
+                        files.isBucketMissing(bucketId)
                                 ? MissingBucketPlaceholderDevice.describeLoss(
                                         files.device(), bucketId)
                                 : file + stateOf(segment);
-                walk.noteDamage(CorruptRange.atHead(segment.id(), problem));
+                walk.recordCorruption(CorruptRange.ofSegmentHeader(segment.id(), problem));
             }
             case NOT_BEGUN -> {
                 if (!running) {
-                    listener.noted(
+                    listener.onNote(
                             file
                                     + " is an unused segment left by a crash; the server removes it"
                                     + " at the next startup");
@@ -197,13 +197,15 @@ final class BucketCheck implements LogWalk.Listener {
     private boolean canBeginAt(SegmentFile segment) throws IOException {
         return segment.isUnexamined()
                 || (segment.hasFrames()
-                        && files.headerDamage(segment.id()) == null
+                        && files.headerCorruption(segment.id()) == null
                         && files.checkpoint(segment.id()).isPresent());
     }
 
     /** Skips a segment in cold storage; the log walk restarts at the next checkpoint read. */
     private void skipArchived(SegmentFile segment) throws IOException {
-        files.partitionIds(bucketId).stream().filter(id -> !walk.isWhole(id)).forEach(offline::add);
+        files.partitionIds(bucketId).stream()
+                .filter(id -> !walk.isIntact(id))
+                .forEach(offline::add);
         walk = new LogWalk(files.partitionIds(bucketId), this);
         verifyIndex(segment);
     }
@@ -219,9 +221,9 @@ final class BucketCheck implements LogWalk.Listener {
 
     private void checkFrames(SegmentFile segment) throws IOException {
         SegmentId id = segment.id();
-        CorruptRange header = files.headerDamage(id);
+        CorruptRange header = files.headerCorruption(id);
         if (header != null) {
-            walk.noteDamage(header);
+            walk.recordCorruption(header);
         }
         if (indexes != null) {
             contents = new ExpectedIndexBuilder(indexes.begin(id.segmentNumber()));
@@ -229,23 +231,23 @@ final class BucketCheck implements LogWalk.Listener {
         isIntact = true;
         firstCorruptOffset = -1;
         long dataEnd;
-        try (FrameWalk all = files.walk(segment, indexes == null, this::onRead)) {
-            walk.read(all);
+        try (FrameWalk all = files.walkFrames(segment, indexes == null, this::onRead)) {
+            walk.replayAll(all);
             dataEnd = all.fileOffset();
             if (all.hasTornTail() && !running) {
-                listener.noted(
+                listener.onNote(
                         "%s at offset %d: incomplete write that was never synced; the server truncates it at the next startup"
-                                .formatted(all.frame().file(), dataEnd));
+                                .formatted(all.frame().fileName(), dataEnd));
             }
         }
         if (firstCorruptOffset >= 0) {
-            listener.metDamage(id, firstCorruptOffset);
-        } else if (files.meta().features().contains(FormatFeatures.COMPRESSED)) {
+            listener.onCorruption(id, firstCorruptOffset);
+        } else if (files.metadata().features().contains(FormatFeatures.COMPRESSED)) {
             checkRedundancy(id);
         }
         walk.endSegment(
                 segment.hasSuccessor()
-                        ? SegmentEnd.of(files.device(), id, files.meta().storeId())
+                        ? SegmentEnd.of(files.device(), id, files.metadata().storeId())
                         : null);
         segments++;
         checkIndex(segment, dataEnd);
@@ -253,9 +255,9 @@ final class BucketCheck implements LogWalk.Listener {
 
     private void checkRedundancy(SegmentId id) throws IOException {
         try (DeviceFile file = files.device().openForReading(id.dataFile())) {
-            CompressedSegment compression = file.compression();
-            if (compression != null && !compression.hasEqualCopies(file.stored())) {
-                listener.lostRedundancy(
+            CompressedSegment compression = file.compressedSegment();
+            if (compression != null && !compression.areMetadataCopiesEqual(file.physicalFile())) {
+                listener.onRedundancyLost(
                         id,
                         file.name()
                                 + ": one copy of the metadata is corrupt, but no event is lost");
@@ -285,10 +287,10 @@ final class BucketCheck implements LogWalk.Listener {
         if (!segment.hasFrames()) {
             return;
         }
-        try (ValidFrameFinder search = files.lookInto(segment.id())) {
+        try (ValidFrameFinder search = files.openFrameFinder(segment.id())) {
             if (search.checkpoint() != null) {
                 long counted = frames;
-                walk.follow(search.frame());
+                walk.replayFrame(search.frame());
                 frames = counted;
             }
         }
@@ -296,7 +298,7 @@ final class BucketCheck implements LogWalk.Listener {
 
     private void onRead(long lengthBytes) {
         bytes += lengthBytes;
-        listener.read(lengthBytes);
+        listener.onBytesRead(lengthBytes);
     }
 
     @Override
@@ -310,22 +312,23 @@ final class BucketCheck implements LogWalk.Listener {
         if (isCheckpoint) {
             frame.checkpoint().forEach(position -> onPosition(frame, position));
         } else if (frame.fileOffset() == SegmentHeader.LENGTH_BYTES) {
-            walk.noteDamage(
-                    CorruptRange.atHead(
+            walk.recordCorruption(
+                    CorruptRange.ofSegmentHeader(
                             frame.segment(),
                             "%s at offset %d: first frame should be CHECKPOINT but is %s"
-                                    .formatted(frame.file(), frame.fileOffset(), frame.kind())));
+                                    .formatted(
+                                            frame.fileName(), frame.fileOffset(), frame.kind())));
         }
         if (frame.kind().isLogEntry()) {
             isIntact &= belongsToBucket(frame, frame.partitionId());
         }
         gone.onFrame(frame);
-        if (frame.isLoss()) {
+        if (frame.isAcceptedLoss()) {
             withLosses.add(frame.partitionId());
             Loss loss = new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
-            listener.noted(
+            listener.onNote(
                     "%s at offset %d: accepted data loss: %s"
-                            .formatted(frame.file(), frame.fileOffset(), loss));
+                            .formatted(frame.fileName(), frame.fileOffset(), loss));
         }
         frames++;
     }
@@ -334,10 +337,10 @@ final class BucketCheck implements LogWalk.Listener {
         int id = position.partitionId();
         // Offline flags in the first segment read are taken as given.
         if (belongsToBucket(checkpoint, id)
-                && position.damaged()
+                && position.corrupted()
                 && offline.add(id)
                 && segments > 0
-                && walk.isWhole(id)) {
+                && walk.isIntact(id)) {
             logs.onProblem(
                     checkpoint,
                     "partition %d is offline: it has lost log entries in an older segment"
@@ -348,8 +351,8 @@ final class BucketCheck implements LogWalk.Listener {
     private boolean belongsToBucket(FrameReader frame, int partitionId) {
         boolean belongsToBucket =
                 partitionId >= 0
-                        && partitionId < files.meta().partitionCount()
-                        && partitionId % files.meta().bucketCount() == bucketId;
+                        && partitionId < files.metadata().partitionCount()
+                        && partitionId % files.metadata().bucketCount() == bucketId;
         if (!belongsToBucket) {
             logs.onProblem(
                     frame, "partition %d does not belong to this bucket".formatted(partitionId));
@@ -358,8 +361,8 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     @Override
-    public void onConfirmed(int partitionId, UncommittedEntry entry) {
-        gone.onConfirmed(partitionId, entry);
+    public void onCommitted(int partitionId, UncommittedEntry entry) {
+        gone.onCommitted(partitionId, entry);
         if (contents != null) {
             entry.addTo(contents, partitionId);
         } else if (entry.lost() == null) {
@@ -368,11 +371,11 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     @Override
-    public void onDamage(CorruptRange damage) {
-        logs.onDamage(damage);
+    public void onCorruption(CorruptRange corruption) {
+        logs.onCorruption(corruption);
         isIntact = false;
-        if (firstCorruptOffset < 0 && damage.start() > 0) {
-            firstCorruptOffset = damage.start();
+        if (firstCorruptOffset < 0 && corruption.start() > 0) {
+            firstCorruptOffset = corruption.start();
         }
     }
 
@@ -389,7 +392,7 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     private void verifyRuns() throws IOException {
-        for (SegmentRange run : indexCheck().runs()) {
+        for (SegmentRange run : indexCheck().mergedIndexRanges()) {
             verify(run);
         }
     }
@@ -398,8 +401,8 @@ final class BucketCheck implements LogWalk.Listener {
         for (IndexCheck.Problem problem : indexCheck().verifyChecksums(run, this::onRead)) {
             // A missing index is not written yet, or was merged and deleted.
             if (!problem.missing()) {
-                listener.found(SegmentIndexVerifier.findingOf(files, problem));
-                listener.badIndex(bucketId, run.first(), run.last());
+                listener.onFinding(SegmentIndexVerifier.findingOf(files, problem));
+                listener.onCorruptIndex(bucketId, run.first(), run.last());
             }
         }
     }

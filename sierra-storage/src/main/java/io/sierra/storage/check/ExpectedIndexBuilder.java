@@ -27,21 +27,21 @@ final class ExpectedIndexBuilder implements IndexInputSink {
     public void accept(Item item) {
         switch (item) {
             case Event event -> add(event);
-            case LifeEnd end -> index.withRoom().accept(end);
+            case LifeEnd end -> index.writableIndex().accept(end);
             case Trim _ -> {} // optional in an index
             case Loss loss -> {
-                if (!SequenceJump.isMarked(
+                if (!SequenceJump.isJumpMarker(
                         loss.firstSequence(), loss.endSequence(), loss.versions())) {
                     lostEvents += loss.endSequence() - loss.firstSequence();
                 }
-                IndexCheck.add(index.withRoom(), loss);
+                IndexCheck.add(index.writableIndex(), loss);
             }
         }
     }
 
     private void add(Event event) {
         events++;
-        long expected = IndexCheck.add(index.withRoom(), event);
+        long expected = IndexCheck.add(index.writableIndex(), event);
         if (expected == IndexCheck.FITS) {
             return;
         }

@@ -44,7 +44,7 @@ final class ExpiredEventTracker {
         switch (frame.kind()) {
             case CHECKPOINT -> {
                 uncommitted.clear();
-                rewriteNanos.put(segment, frame.erasedNanos());
+                rewriteNanos.put(segment, frame.lastCompactionNanos());
             }
             case GONE -> {
                 withSurplusEntries.set(segment);
@@ -65,7 +65,7 @@ final class ExpiredEventTracker {
     }
 
     /** Processes a log entry once it is known to be committed. */
-    void onConfirmed(int partitionId, UncommittedEntry entry) {
+    void onCommitted(int partitionId, UncommittedEntry entry) {
         Long events = uncommitted.isEmpty() ? null : uncommitted.remove(entry.fileOffset());
         Tombstone tombstone = entry.erasure();
         if (events != null) {
@@ -111,7 +111,7 @@ final class ExpiredEventTracker {
     /** Returns true if a server compacted the segment after this check read it. */
     boolean isRewritten(StoreFiles files, SegmentId segment) throws IOException {
         Long read = rewriteNanos.get(segment.segmentNumber());
-        return read != null && files.erasedNanos(segment) != read;
+        return read != null && files.lastCompactionNanos(segment) != read;
     }
 
     /** Returns, by partition, the {@link FrameLocation} of a GONE frame with no later tombstone. */

@@ -76,9 +76,9 @@ final class LiveStreamCounter {
     }
 
     private void read(int segment, Map<Long, List<LastEvent>> frames) throws IOException {
-        try (ValidFrameFinder search = files.lookInto(files.segment(bucketId, segment))) {
+        try (ValidFrameFinder search = files.openFrameFinder(files.segmentId(bucketId, segment))) {
             for (Map.Entry<Long, List<LastEvent>> frame : frames.entrySet()) {
-                if (search.look(frame.getKey()) == FrameReader.Verdict.VALID) {
+                if (search.validateAt(frame.getKey()) == FrameReader.Verdict.VALID) {
                     for (LastEvent event : frame.getValue()) {
                         count += event.isLiveIn(search.frame()) ? 1 : 0;
                     }

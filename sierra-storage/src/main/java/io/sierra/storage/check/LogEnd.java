@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fileOffset exclusive end of the valid frames
  * @param positions the positions of the non-empty partitions, by ascending id
- * @param damages the corrupt ranges found while scanning to the end
+ * @param corruptions the corrupt ranges found while scanning to the end
  */
-public record LogEnd(long fileOffset, Collection<Position> positions, List<CorruptRange> damages) {
+public record LogEnd(
+        long fileOffset, Collection<Position> positions, List<CorruptRange> corruptions) {
 
     /** Creates an end that is known without reading the segment. */
     public static LogEnd of(long fileOffset, Collection<Position> positions) {
@@ -38,7 +39,7 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Corru
             throws IOException {
         PositionTracker reader = new PositionTracker(events);
         try (frames) {
-            reader.walk.read(frames);
+            reader.walk.replayAll(frames);
         }
         reader.walk.endSegment(null);
         return reader.endAt(frames.fileOffset());
@@ -48,7 +49,7 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Corru
     static final class PositionTracker implements LogWalk.Listener {
         final LogWalk walk = new LogWalk(List.of(), this);
         private final @Nullable IndexInputSink events;
-        private final List<CorruptRange> damages = new ArrayList<>();
+        private final List<CorruptRange> corruptions = new ArrayList<>();
 
         PositionTracker(@Nullable IndexInputSink events) {
             this.events = events;
@@ -58,7 +59,7 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Corru
             return new LogEnd(
                     Math.max(fileOffset, SegmentHeader.LENGTH_BYTES),
                     walk.positions(),
-                    List.copyOf(damages));
+                    List.copyOf(corruptions));
         }
 
         @Override
@@ -68,16 +69,16 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Corru
 
         @Override
         public void onFrame(FrameReader frame) {
-            walk.followAllIn(frame);
+            walk.trackPartitionsIn(frame);
         }
 
         @Override
-        public void onDamage(CorruptRange damage) {
-            damages.add(damage);
+        public void onCorruption(CorruptRange corruption) {
+            corruptions.add(corruption);
         }
 
         @Override
-        public void onConfirmed(int partitionId, UncommittedEntry entry) {
+        public void onCommitted(int partitionId, UncommittedEntry entry) {
             try {
                 if (events != null) {
                     entry.addTo(events, partitionId);

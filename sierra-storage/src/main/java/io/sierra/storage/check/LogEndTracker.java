@@ -28,8 +28,8 @@ public final class LogEndTracker {
     private LogEndTracker(StoreFiles files, SegmentFile open) throws IOException {
         this.files = files;
         this.segment = open.id();
-        try (FrameWalk frames = files.walk(open, _ -> {})) {
-            tracker.walk.read(frames);
+        try (FrameWalk frames = files.walkFrames(open, _ -> {})) {
+            tracker.walk.replayAll(frames);
             this.end = tracker.endAt(frames.fileOffset());
         }
     }
@@ -40,12 +40,12 @@ public final class LogEndTracker {
     }
 
     /** Returns true if the log ended in this segment at the last poll. */
-    public boolean isIn(SegmentId id) {
+    public boolean endsInSegment(SegmentId id) {
         return id.equals(segment);
     }
 
     /** Returns true if the log had not reached this segment at the last poll. */
-    public boolean isBefore(SegmentId id) {
+    public boolean endsBeforeSegment(SegmentId id) {
         return segment.segmentNumber() < id.segmentNumber();
     }
 
@@ -55,7 +55,7 @@ public final class LogEndTracker {
     }
 
     /** Polls for new frames and reads them; returns true if there were any. */
-    public boolean follow() throws IOException {
+    public boolean poll() throws IOException {
         return followIn(segment, end.fileOffset())
                 || followIn(segment.next(), SegmentHeader.LENGTH_BYTES);
     }
@@ -69,7 +69,7 @@ public final class LogEndTracker {
         while (isBehind) {
             SegmentId before = segment;
             boolean hasSuccessor = files.device().exists(before.next().dataFile());
-            isBehind = follow() && (hasSuccessor || !isIn(before));
+            isBehind = poll() && (hasSuccessor || !endsInSegment(before));
         }
     }
 
@@ -84,13 +84,14 @@ public final class LogEndTracker {
         } catch (NoSuchFileException _) {
             return false;
         }
-        LogEnd.PositionTracker next = isIn(id) ? tracker : new LogEnd.PositionTracker(null);
+        LogEnd.PositionTracker next =
+                endsInSegment(id) ? tracker : new LogEnd.PositionTracker(null);
         DeviceFile file = files.device().openForReading(id.dataFile());
         ValidFrameFinder search =
                 new ValidFrameFinder(id, file.name(), new FileWindow(file, _ -> {}, READ_BYTES));
-        try (FrameWalk frames = FrameWalk.ofNewest(search).from(from)) {
+        try (FrameWalk frames = FrameWalk.ofNewestSegment(search).startingAt(from)) {
             while (frames.nextIfValid()) {
-                next.walk.follow(frames.frame());
+                next.walk.replayFrame(frames.frame());
             }
             if (frames.fileOffset() == from) {
                 return false;

@@ -71,20 +71,20 @@ final class LogFindingCollector {
         this.bucketId = bucketId;
     }
 
-    void onDamage(CorruptRange damage) {
-        long head = FrameLocation.pack(damage.segmentNumber(), 0);
+    void onCorruption(CorruptRange corruption) {
+        long head = FrameLocation.pack(corruption.segmentNumber(), 0);
         boolean continuesHeaderCorruption =
-                damage.start() == SegmentHeader.LENGTH_BYTES
-                        && damage.entry() == null
+                corruption.start() == SegmentHeader.LENGTH_BYTES
+                        && corruption.entryHeader() == null
                         && !findings.isEmpty()
                         && findings.getLast().location == head;
         causes.put(
-                damage,
+                corruption,
                 continuesHeaderCorruption
                         ? findings.getLast()
                         : add(
-                                FrameLocation.pack(damage.segmentNumber(), damage.start()),
-                                damage.problem()));
+                                FrameLocation.pack(corruption.segmentNumber(), corruption.start()),
+                                corruption.problem()));
     }
 
     /** Attributes the missing events to the last corrupt range before the gap, or to the gap. */
@@ -124,7 +124,7 @@ final class LogFindingCollector {
 
     private String fileAt(long location) {
         return files.describe(
-                files.segment(bucketId, FrameLocation.segmentNumber(location)).dataFile());
+                files.segmentId(bucketId, FrameLocation.segmentNumber(location)).dataFile());
     }
 
     /**
@@ -157,9 +157,9 @@ final class LogFindingCollector {
 
     /** Returns all findings. Call after the last log entry. */
     List<StoreCheckFinding> end() {
-        causes.forEach((damage, finding) -> {
+        causes.forEach((corruption, finding) -> {
             // No later entry reveals the loss of a partition's last entry.
-            CorruptRange.Header entry = damage.entry();
+            CorruptRange.Header entry = corruption.entryHeader();
             if (entry != null && finding.losses.isEmpty()) {
                 finding.losses.add(
                         new Loss(entry.partitionId(), entry.firstSequence(), entry.endSequence()));

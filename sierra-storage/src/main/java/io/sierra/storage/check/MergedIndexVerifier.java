@@ -69,17 +69,17 @@ final class MergedIndexVerifier {
         for (SegmentRange run : runsOf(segment)) { // digests cannot validate a stale run
             VerifiedMergedIndex checked = open(run).orElse(null);
             if (checked != null
-                    && !checked.has(segment, digest)
+                    && !checked.matchesDigest(segment, digest)
                     && !bad.contains(run)
-                    && !StaleIndexCheck.areIn(checked, index)
+                    && !StaleIndexCheck.coversAllEntries(checked, index)
                     && !isRewritten(segment)) {
-                report(run, check.differenceOf(checked.segments(), segment));
+                report(run, check.mismatchProblem(checked.segments(), segment));
             }
         }
     }
 
     private boolean isRewritten(int segment) throws IOException {
-        return gone.isRewritten(files, files.segment(bucketId, segment));
+        return gone.isRewritten(files, files.segmentId(bucketId, segment));
     }
 
     /** Returns true if a run, valid or not, covers the segment, which then needs no index files. */
@@ -93,9 +93,9 @@ final class MergedIndexVerifier {
         if (digest == null) return false;
         for (SegmentRange run : runsOf(segment)) {
             Optional<VerifiedMergedIndex> found =
-                    open(run).filter(checked -> checked.has(segment, digest));
+                    open(run).filter(checked -> checked.matchesDigest(segment, digest));
             if (found.isPresent()) {
-                found.get().use(segment);
+                found.get().includeSegment(segment);
                 return true;
             }
         }
@@ -104,17 +104,17 @@ final class MergedIndexVerifier {
 
     /** Reports every run that differs from the frames. Call after all segments were recorded. */
     void compareAll() throws IOException {
-        for (SegmentRange run : check.runs()) {
+        for (SegmentRange run : check.mergedIndexRanges()) {
             VerifiedMergedIndex checked = open(run).orElse(null);
             for (int segment = run.first(); segment <= run.last(); segment++) {
                 Long digest = digests.get(segment);
                 if (checked != null
                         && digest != null
-                        && !checked.has(segment, digest)
+                        && !checked.matchesDigest(segment, digest)
                         && !bad.contains(run)
                         && !gone.mayHaveSurplusEntries(segment)
                         && !isRewritten(segment)) {
-                    report(run, check.differenceOf(checked.segments(), segment));
+                    report(run, check.mismatchProblem(checked.segments(), segment));
                     break;
                 }
             }
@@ -123,7 +123,7 @@ final class MergedIndexVerifier {
 
     /** Returns a segment's runs, first those already mapped, which a server may have deleted. */
     private List<SegmentRange> runsOf(int segment) throws IOException {
-        return Stream.concat(seen.keySet().stream(), check.runs().stream())
+        return Stream.concat(seen.keySet().stream(), check.mergedIndexRanges().stream())
                 .filter(run -> run.contains(segment))
                 .distinct()
                 .toList();
@@ -133,18 +133,20 @@ final class MergedIndexVerifier {
         Optional<VerifiedMergedIndex> known = seen.get(run);
         if (known != null) return known;
         List<IndexCheck.Problem> problems = new ArrayList<>();
-        known = Optional.ofNullable(check.open(run, sources, problems, listener::read));
+        known =
+                Optional.ofNullable(
+                        check.openAndVerify(run, sources, problems, listener::onBytesRead));
         for (int i = 1;
                 i < ATTEMPTS && running && !problems.stream().allMatch(IndexCheck.Problem::missing);
                 i++) {
             problems.clear();
-            known = Optional.ofNullable(check.open(run, sources, problems, _ -> {}));
+            known = Optional.ofNullable(check.openAndVerify(run, sources, problems, _ -> {}));
         }
         for (IndexCheck.Problem problem : problems) {
             if (!problem.missing()) {
                 report(run, problem);
             } else if (!running) { // a run's files are written one by one
-                listener.noted(
+                listener.onNote(
                         "the merged index %s has not been written yet; the server writes it at the next startup"
                                 .formatted(files.describe(problem.path())));
             }
@@ -156,7 +158,7 @@ final class MergedIndexVerifier {
 
     private void report(SegmentRange run, IndexCheck.Problem problem) {
         bad.add(run);
-        listener.found(SegmentIndexVerifier.findingOf(files, problem));
-        listener.badIndex(bucketId, run.first(), run.last());
+        listener.onFinding(SegmentIndexVerifier.findingOf(files, problem));
+        listener.onCorruptIndex(bucketId, run.first(), run.last());
     }
 }

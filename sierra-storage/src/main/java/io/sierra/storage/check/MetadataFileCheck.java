@@ -35,7 +35,7 @@ public final class MetadataFileCheck {
 
     /** Checks the files of the storage engine. {@link StoreCheck} covers {@code damage.json}. */
     public void checkStore() {
-        int bucketCount = files.meta().bucketCount();
+        int bucketCount = files.metadata().bucketCount();
         check("", () -> PendingRewind.readAll(device));
         check(RestoreStateFile.PATH, () -> new RestoreStateFile(device));
         check("clock.txt", () -> ClockStateFile.verify(device, bucketCount));
@@ -46,8 +46,8 @@ public final class MetadataFileCheck {
 
     private void checkBucket(int bucketId) {
         String directory = SegmentId.bucketDirectory(bucketId);
-        checkDerived(directory + "/erased.json");
-        checkDerived(directory + "/gaps.txt");
+        checkDerivedFile(directory + "/erased.json");
+        checkDerivedFile(directory + "/gaps.txt");
         String healing = directory + "/healing.json";
         check(
                 healing,
@@ -60,7 +60,7 @@ public final class MetadataFileCheck {
     }
 
     /** Checks a file that the server recreates if it is missing. */
-    public void checkDerived(String path) {
+    public void checkDerivedFile(String path) {
         check(path, () -> read(path, "the server ignores the file, and you can delete it"));
     }
 
@@ -71,7 +71,7 @@ public final class MetadataFileCheck {
         } catch (NoSuchFileException _) {
             // The file is optional, or a running server has just deleted it.
         } catch (IOException e) {
-            listener.found(
+            listener.onFinding(
                     new StoreCheckFinding(
                             StoreCheckFinding.Kind.DATA,
                             files.describe(path),

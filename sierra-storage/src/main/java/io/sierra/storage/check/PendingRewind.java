@@ -55,7 +55,8 @@ public record PendingRewind(long millis, Map<Integer, Long> ends, Set<Integer> f
     }
 
     /** Stores the finished partitions. */
-    public PendingRewind withFinished(Set<Integer> partitionIds, Device store) throws IOException {
+    public PendingRewind markPartitionsFinished(Set<Integer> partitionIds, Device store)
+            throws IOException {
         return new PendingRewind(millis, ends, Set.copyOf(partitionIds)).write(store);
     }
 

@@ -25,7 +25,7 @@ record ScrubEndOffsetResolver(
         SegmentId id = listed.id();
         SyncedLogPosition durable = durableEnds.apply(id.bucketId());
         if (id.segmentNumber() < durable.segmentNumber()) {
-            return with(listed, Kind.SEALED, files.dataEnd(id));
+            return with(listed, Kind.SEALED, files.dataEndOffset(id));
         }
         if (id.segmentNumber() > durable.segmentNumber()) {
             return with(listed, Kind.NOT_BEGUN, SegmentFile.UNKNOWN_END);

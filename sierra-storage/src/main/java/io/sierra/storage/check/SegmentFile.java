@@ -38,7 +38,7 @@ public record SegmentFile(
     }
 
     /** Returns a copy with a different {@code dataEnd}. */
-    public SegmentFile endingAt(long end) {
+    public SegmentFile withDataEnd(long end) {
         return new SegmentFile(id, kind, end, lengthBytes, indexFiles);
     }
 

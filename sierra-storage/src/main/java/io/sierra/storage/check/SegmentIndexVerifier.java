@@ -113,18 +113,19 @@ final class SegmentIndexVerifier implements AutoCloseable {
         int segment = index.segmentNumber();
         List<Problem> problems =
                 isIntact
-                        ? check.compareSegment(index, dataEnd)
-                        : check.verifyChecksums(new SegmentRange(segment, segment), listener::read);
+                        ? check.verifySegmentIndex(index, dataEnd)
+                        : check.verifyChecksums(
+                                new SegmentRange(segment, segment), listener::onBytesRead);
         boolean isSource = isIntact && problems.isEmpty() && addFiles(segment);
         if (isIntact) {
             runs.note(index);
             if (gone.mayHaveSurplusEntries(segment)
                     && !problems.stream().allMatch(Problem::missing)) {
-                problems = check.compareStale(index);
+                problems = check.verifyStaleIndex(index);
             }
         }
         if ((running || !problems.stream().allMatch(Problem::missing))
-                && gone.isRewritten(files, files.segment(bucketId, segment))) {
+                && gone.isRewritten(files, files.segmentId(bucketId, segment))) {
             // The index may be newer than the frames that were read, and lack any of their events.
             problems = check.verifyChecksums(new SegmentRange(segment, segment), _ -> {});
             noteLost(segment, dataEnd);
@@ -161,7 +162,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
         for (BadIndex index : missing) {
             int segment = index.segments().first();
             // Check in the order in which a server moves an index, to avoid a race.
-            if (!new RecoveryBookmarkFiles(files.device(), bucketDirectory, segment).hasParts()
+            if (!new RecoveryBookmarkFiles(files.device(), bucketDirectory, segment).hasPartFiles()
                     && !files.device().exists(index.problem().path())
                     && !runs.covers(segment)) {
                 report(index);
@@ -171,8 +172,8 @@ final class SegmentIndexVerifier implements AutoCloseable {
     }
 
     private void report(BadIndex bad) {
-        listener.found(findingOf(files, bad.problem()));
-        listener.badIndex(bucketId, bad.segments().first(), bad.segments().last());
+        listener.onFinding(findingOf(files, bad.problem()));
+        listener.onCorruptIndex(bucketId, bad.segments().first(), bad.segments().last());
     }
 
     /** Records events of the current segment that have expired or were accepted as lost. */
@@ -210,7 +211,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
                         : actual == expected + 1
                                 ? "version %d is missing".formatted(expected)
                                 : "versions %d to %d are missing".formatted(expected, actual - 1);
-        listener.found(
+        listener.onFinding(
                 new StoreCheckFinding(
                         Kind.DATA,
                         stream.file(),
@@ -232,9 +233,9 @@ final class SegmentIndexVerifier implements AutoCloseable {
         noteUnwrittenIndexes();
         runs.compareAll();
         VersionGapFinder gaps = new VersionGapFinder(logs);
-        sources.forEachStream(gaps, listener::read);
+        sources.forEachStream(gaps, listener::onBytesRead);
         gaps.endStream();
-        sources.forEachEqualId(this::checkPair, listener::read);
+        sources.forEachIdHashCollision(this::checkPair, listener::onBytesRead);
         return gaps.streams.count();
     }
 
@@ -245,7 +246,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
                 .map(path -> path.substring(0, path.lastIndexOf('/')))
                 .distinct()
                 .forEach(directory ->
-                        listener.noted(
+                        listener.onNote(
                                 "the index in %s has not been written yet%s"
                                         .formatted(
                                                 files.describe(directory),
@@ -269,7 +270,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
         }
 
         @Override
-        public void stream(MergedIndexView.StreamPiece piece) throws IOException {
+        public void visit(MergedIndexView.StreamPiece piece) throws IOException {
             if (lastLocation == FrameLocation.NONE
                     || piece.keyHigh() != keyHigh
                     || piece.keyLow() != keyLow) {
@@ -338,7 +339,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
                                         ? new LocatedStream(
                                                 event.streamId(),
                                                 event.partitionId(),
-                                                event.file(),
+                                                event.fileName(),
                                                 event.fileOffset())
                                         : null)
                 .stream()
@@ -380,7 +381,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
                         event.isExpired()
                                 ? null
                                 : new LocatedEvent(
-                                        event.file(),
+                                        event.fileName(),
                                         event.fileOffset(),
                                         event.partitionId(),
                                         event.partitionSequence(),
@@ -393,9 +394,11 @@ final class SegmentIndexVerifier implements AutoCloseable {
             throws IOException {
         List<T> results = new ArrayList<>();
         try (ValidFrameFinder search =
-                files.lookInto(files.segment(bucketId, FrameLocation.segmentNumber(location)))) {
+                files.openFrameFinder(
+                        files.segmentId(bucketId, FrameLocation.segmentNumber(location)))) {
             boolean isValid =
-                    search.look(FrameLocation.fileOffset(location)) == FrameReader.Verdict.VALID;
+                    search.validateAt(FrameLocation.fileOffset(location))
+                            == FrameReader.Verdict.VALID;
             while (isValid && search.frame().nextEvent()) {
                 T result = function.apply(search.frame());
                 if (result != null) {
@@ -409,7 +412,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
     }
 
     private void reportDuplicateId(LocatedEvent event, LocatedEvent other) {
-        listener.found(
+        listener.onFinding(
                 new StoreCheckFinding(
                         Kind.DATA,
                         other.file(),

@@ -42,7 +42,7 @@ public final class StoreCheck {
     }
 
     /** Returns how many buckets to check concurrently, given the processors and the heap. */
-    public static int threads() {
+    public static int defaultThreadCount() {
         return Math.clamp(
                 HeapBudgetPlan.CURRENT.heapBytes() / BYTES_PER_THREAD,
                 1,
@@ -82,19 +82,19 @@ public final class StoreCheck {
                 bytes += files.lengthOf(segment.indexFiles());
             }
             // Verify reads a run twice: to check it, and for the cross-segment checks.
-            bytes += (isVerify ? 2 : 1) * files.lengthOf(files.runFiles(bucket));
+            bytes += (isVerify ? 2 : 1) * files.lengthOf(files.mergedIndexFiles(bucket));
         }
         return bytes;
     }
 
     /** Checks all frames, logs and indexes, and the stream versions and event ids. */
     public StoreCheckTotals verify(int threads) throws IOException {
-        return verify(threads, TemporarySegmentIndex.usualHeapBytes());
+        return verify(threads, TemporarySegmentIndex.defaultHeapBytes());
     }
 
     /** Like {@link #verify(int)}; each thread's index spills to disk beyond {@code heapBytes}. */
     public StoreCheckTotals verify(int threads, long heapBytes) throws IOException {
-        boolean running = files.holder().isPresent();
+        boolean running = files.lockHolder().isPresent();
         StoreCheckTotals counts = StoreCheckTotals.NONE;
         try (ScratchDirectory scratch = new ScratchDirectory();
                 ExecutorService executor = Executors.newFixedThreadPool(threads)) {
@@ -134,7 +134,8 @@ public final class StoreCheck {
 
     /** Like {@link #scrub()}, for one bucket. */
     public StoreCheckTotals scrub(int bucketId) throws IOException {
-        return new BucketCheck(files, extent, bucketId, null, files.holder().isPresent(), listener)
+        return new BucketCheck(
+                        files, extent, bucketId, null, files.lockHolder().isPresent(), listener)
                 .run();
     }
 
@@ -143,7 +144,8 @@ public final class StoreCheck {
      * itself shows, and nothing if its checkpoint is corrupt.
      */
     public StoreCheckTotals scrub(int bucketId, int segmentNumber) throws IOException {
-        return new BucketCheck(files, extent, bucketId, null, files.holder().isPresent(), listener)
+        return new BucketCheck(
+                        files, extent, bucketId, null, files.lockHolder().isPresent(), listener)
                 .run(segmentNumber);
     }
 

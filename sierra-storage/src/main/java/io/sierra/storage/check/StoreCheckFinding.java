@@ -73,7 +73,7 @@ public record StoreCheckFinding(
     }
 
     /** Describes the losses, one per line. */
-    public List<String> lostLines() {
+    public List<String> describeLosses() {
         List<String> lines = new ArrayList<>();
         losses.forEach(loss -> lines.add(loss.toString()));
         versions.forEach(lost -> lines.add(lost.toString()));

@@ -76,7 +76,7 @@ public final class StoreFiles implements AutoCloseable {
             if (!device.exists(StoreMetadata.PATH)) {
                 throw new IOException(
                         device.exists("buckets")
-                                ? StoreMetadata.missing(device)
+                                ? StoreMetadata.missingFileMessage(device)
                                 : "%s is not a data directory: %s is missing"
                                         .formatted(device.describe(""), StoreMetadata.PATH));
             }
@@ -98,12 +98,12 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns the id of the process that holds the store's lock, if any. */
-    public Optional<String> holder() throws IOException {
+    public Optional<String> lockHolder() throws IOException {
         return device.lockHolder();
     }
 
     /** Returns the settings that the store was created with. */
-    public StoreMetadata meta() {
+    public StoreMetadata metadata() {
         return meta;
     }
 
@@ -135,7 +135,7 @@ public final class StoreFiles implements AutoCloseable {
      *
      * <p>The last one may be {@link Kind#MISSING}: a segment gets an index only after its successor
      * is created, so an index proves that the successor existed; see {@link
-     * OfflineIndexFileManager#exist}. A missing bucket has one missing segment.
+     * OfflineIndexFileManager#hasIndexFiles}. A missing bucket has one missing segment.
      */
     public List<SegmentFile> segments(int bucketId) throws IOException {
         return segments(bucketId, /* readsArchive= */ true);
@@ -153,10 +153,10 @@ public final class StoreFiles implements AutoCloseable {
                     "the compaction of bucket %d is incomplete: start the server, and then repeat the command"
                             .formatted(bucketId));
         }
-        if (isMissing(bucketId)) {
+        if (isBucketMissing(bucketId)) {
             return List.of(
                     new SegmentFile(
-                            segment(bucketId, 0),
+                            segmentId(bucketId, 0),
                             Kind.MISSING,
                             SegmentFile.UNKNOWN_END,
                             /* lengthBytes= */ 0,
@@ -168,7 +168,7 @@ public final class StoreFiles implements AutoCloseable {
         }
         List<SegmentFile> segments = new ArrayList<>();
         for (int number = count - 1; number >= 0; number--) {
-            SegmentId id = segment(bucketId, number);
+            SegmentId id = segmentId(bucketId, number);
             SegmentFile next = segments.isEmpty() ? null : segments.getFirst();
             segments.addFirst(
                     readsArchive || next == null
@@ -179,14 +179,15 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns true if the store has created a bucket, but no segment of that bucket remains. */
-    public boolean isMissing(int bucketId) throws IOException {
+    public boolean isBucketMissing(int bucketId) throws IOException {
         for (int number : segmentNumbers(bucketId).reversed()) {
-            if (hasRemains(segment(bucketId, number))) {
+            if (hasRemains(segmentId(bucketId, number))) {
                 return false;
             }
         }
         return !new BucketDirectorySwap(device, bucketId).isIncomplete()
-                && new BucketsCreatedMarker(device).isProven(meta.storeId(), meta.bucketCount());
+                && new BucketsCreatedMarker(device)
+                        .wereAllBucketsCreated(meta.storeId(), meta.bucketCount());
     }
 
     /** An empty or zeroed first segment looks like the result of an interrupted first startup. */
@@ -198,14 +199,14 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns the id of a segment of this store, which need not exist. */
-    public SegmentId segment(int bucketId, int segmentNumber) {
+    public SegmentId segmentId(int bucketId, int segmentNumber) {
         return new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(meta.storeId()));
     }
 
     private SortedSet<Integer> segmentNumbers(int bucketId) throws IOException {
         SortedSet<Integer> numbers = new TreeSet<>();
         for (String name : device.list(SegmentId.segmentsDirectory(bucketId))) {
-            int number = SegmentId.numberOf(name);
+            int number = SegmentId.parseDirectoryName(name);
             if (number >= 0) {
                 numbers.add(number);
             }
@@ -241,7 +242,7 @@ public final class StoreFiles implements AutoCloseable {
         } else {
             kind = length > 0 ? Kind.SEALED : Kind.MISSING;
         }
-        long dataEnd = kind == Kind.SEALED ? dataEnd(id) : SegmentFile.UNKNOWN_END;
+        long dataEnd = kind == Kind.SEALED ? dataEndOffset(id) : SegmentFile.UNKNOWN_END;
         return new SegmentFile(id, kind, dataEnd, length, indexFiles(id));
     }
 
@@ -254,7 +255,7 @@ public final class StoreFiles implements AutoCloseable {
 
     private boolean isIndexed(int bucketId, int segmentNumber) throws IOException {
         return segmentNumber >= 0
-                && OfflineIndexFileManager.exist(
+                && OfflineIndexFileManager.hasIndexFiles(
                         device, SegmentId.bucketDirectory(bucketId), segmentNumber);
     }
 
@@ -267,7 +268,9 @@ public final class StoreFiles implements AutoCloseable {
         long headEnd = SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(partitions);
         try (ValidFrameFinder search =
                 new ValidFrameFinder(id, device.openForReading(id.dataFile()))) {
-            return search.hasBegun(headEnd) || unreadOffset(id) >= 0 || isOfAnotherStore(id);
+            return search.hasDataBeyondHeader(headEnd)
+                    || firstUnreadableOffset(id) >= 0
+                    || isOfAnotherStore(id);
         } catch (NoSuchFileException _) {
             return false; // the server has just abandoned the segment
         }
@@ -275,7 +278,7 @@ public final class StoreFiles implements AutoCloseable {
 
     private boolean isOfAnotherStore(SegmentId id) throws IOException {
         try {
-            return !header(id).isOfStore(meta.storeId());
+            return !header(id).belongsToStore(meta.storeId());
         } catch (CorruptSegmentException _) {
             return false;
         }
@@ -294,39 +297,39 @@ public final class StoreFiles implements AutoCloseable {
 
     /** Returns the partition positions at the start of a segment, or empty if unreadable. */
     public Optional<List<SegmentCheckpoint.Position>> checkpoint(SegmentId id) throws IOException {
-        try (ValidFrameFinder search = lookInto(id)) {
+        try (ValidFrameFinder search = openFrameFinder(id)) {
             return Optional.ofNullable(search.checkpoint());
         }
     }
 
     /** Opens a segment for random access to individual frames. */
-    public ValidFrameFinder lookInto(SegmentId id) throws IOException {
+    public ValidFrameFinder openFrameFinder(SegmentId id) throws IOException {
         DeviceFile file = device.openForReading(id.dataFile());
         return new ValidFrameFinder(
                 id, describe(id.dataFile()), new FileWindow(file, _ -> {}, Device.MAX_BLOCK_BYTES));
     }
 
     /** Returns a segment's data end from the next header, or {@link SegmentFile#UNKNOWN_END}. */
-    public long dataEnd(SegmentId id) throws IOException {
-        return SegmentEnd.dataEndOf(device, id, meta.storeId());
+    public long dataEndOffset(SegmentId id) throws IOException {
+        return SegmentEnd.readDataEndOffset(device, id, meta.storeId());
     }
 
     /** Returns the corruption in a segment's header, or null if it is valid for this store. */
-    public @Nullable CorruptRange headerDamage(SegmentId id) throws IOException {
+    public @Nullable CorruptRange headerCorruption(SegmentId id) throws IOException {
         try {
             SegmentHeader.read(device, id, meta.storeId());
             return null;
         } catch (CorruptSegmentException e) {
-            return CorruptRange.atHead(id, String.valueOf(e.getMessage()));
+            return CorruptRange.ofSegmentHeader(id, String.valueOf(e.getMessage()));
         } catch (NoSuchFileException _) {
-            return CorruptRange.atHead(id, describe(id.dataFile()) + " is missing");
+            return CorruptRange.ofSegmentHeader(id, describe(id.dataFile()) + " is missing");
         }
     }
 
     /** Returns the time of a segment's last compaction, or 0 if there was none or it is unknown. */
-    public long erasedNanos(SegmentId id) throws IOException {
-        try (ValidFrameFinder search = lookInto(id)) {
-            return search.checkpoint() == null ? 0 : search.frame().erasedNanos();
+    public long lastCompactionNanos(SegmentId id) throws IOException {
+        try (ValidFrameFinder search = openFrameFinder(id)) {
+            return search.checkpoint() == null ? 0 : search.frame().lastCompactionNanos();
         }
     }
 
@@ -339,7 +342,7 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns the file paths of a bucket's runs, the merged indexes of several segments. */
-    public List<String> runFiles(int bucketId) throws IOException {
+    public List<String> mergedIndexFiles(int bucketId) throws IOException {
         String runs = SegmentId.bucketDirectory(bucketId) + "/runs";
         List<String> paths = new ArrayList<>();
         for (String run : device.list(runs)) {
@@ -349,21 +352,22 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns the path of the file preallocated for a bucket's next segment, if it exists. */
-    public Optional<String> spare(int bucketId) throws IOException {
+    public Optional<String> preallocatedFile(int bucketId) throws IOException {
         String path = SegmentId.bucketDirectory(bucketId) + "/spare.evts";
         return device.exists(path) ? Optional.of(path) : Optional.empty();
     }
 
     /** Returns the reason for each offline partition of a bucket, from its {@code damage.json}. */
-    public Map<Integer, String> damageNotes(int bucketId) throws IOException {
-        return corruptionRecord(bucketId).damages();
+    public Map<Integer, String> corruptionByPartition(int bucketId) throws IOException {
+        return corruptionRecord(bucketId).corruptionByPartition();
     }
 
     /**
-     * Returns where startup stopped reading a segment; see {@link CorruptionRecord#unreadOffset}.
+     * Returns where startup stopped reading a segment; see {@link
+     * CorruptionRecord#firstUnreadableOffset}.
      */
-    public long unreadOffset(SegmentId id) throws IOException {
-        return corruptionRecord(id.bucketId()).unreadOffset(id.segmentNumber());
+    public long firstUnreadableOffset(SegmentId id) throws IOException {
+        return corruptionRecord(id.bucketId()).firstUnreadableOffset(id.segmentNumber());
     }
 
     private CorruptionRecord corruptionRecord(int bucketId) throws IOException {
@@ -396,12 +400,12 @@ public final class StoreFiles implements AutoCloseable {
     private long provenEnd(SegmentId id) throws IOException {
         return new RecoveryBookmarkFiles(
                         device, SegmentId.bucketDirectory(id.bucketId()), id.segmentNumber())
-                .provenEnd();
+                .durableEndOffset();
     }
 
     /** Opens the frames of a segment for a {@link io.sierra.storage.log.LogWalk}. */
-    public FrameWalk walk(SegmentFile segment, LongConsumer bytesRead) throws IOException {
-        return walk(segment, /* uncached= */ false, bytesRead);
+    public FrameWalk walkFrames(SegmentFile segment, LongConsumer bytesRead) throws IOException {
+        return walkFrames(segment, /* uncached= */ false, bytesRead);
     }
 
     /**
@@ -411,11 +415,11 @@ public final class StoreFiles implements AutoCloseable {
      * @param bytesRead called with the byte count after each read; may block to throttle the walk
      * @throws NoSuchFileException if the file no longer exists
      */
-    public FrameWalk walk(SegmentFile segment, boolean uncached, LongConsumer bytesRead)
+    public FrameWalk walkFrames(SegmentFile segment, boolean uncached, LongConsumer bytesRead)
             throws IOException {
         SegmentId id = segment.id();
         boolean isNewest = !segment.hasSuccessor() && segment.dataEnd() == SegmentFile.UNKNOWN_END;
-        long unread = isNewest ? unreadOffset(id) : -1;
+        long unread = isNewest ? firstUnreadableOffset(id) : -1;
         long provenEnd = isNewest ? provenEnd(id) : 0;
         String path = id.dataFile();
         DeviceFile file =
@@ -425,9 +429,11 @@ public final class StoreFiles implements AutoCloseable {
                         id,
                         describe(path),
                         new FileWindow(file, bytesRead, FileWindow.CHUNK_BYTES));
-        search.expectLossFrom(unread);
-        search.expectFramesUpTo(provenEnd);
-        return isNewest ? FrameWalk.ofNewest(search) : FrameWalk.upTo(search, segment.dataEnd());
+        search.markKnownLoss(unread);
+        search.markDurableUpTo(provenEnd);
+        return isNewest
+                ? FrameWalk.ofNewestSegment(search)
+                : FrameWalk.upTo(search, segment.dataEnd());
     }
 
     /** Closes the device, which releases the lock if it is held. */

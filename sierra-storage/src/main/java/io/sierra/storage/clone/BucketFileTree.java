@@ -19,7 +19,7 @@ record BucketFileTree(Device device, int bucketId) {
     List<String> numberedDirectories() throws IOException {
         List<String> names = new ArrayList<>(namesIn("segments"));
         names.addAll(namesIn("runs"));
-        names.removeIf(name -> !SnapshotFileInfo.belongsToImage(name + "/index.eidx"));
+        names.removeIf(name -> !CloneFileInfo.belongsToImage(name + "/index.eidx"));
         return names;
     }
 
@@ -30,7 +30,7 @@ record BucketFileTree(Device device, int bucketId) {
         }
         names.addAll(namesIn("catalogue"));
         names.addAll(device.list(SegmentId.bucketDirectory(bucketId)));
-        names.removeIf(name -> !SnapshotFileInfo.belongsToImage(name));
+        names.removeIf(name -> !CloneFileInfo.belongsToImage(name));
         return names;
     }
 

@@ -30,7 +30,7 @@ public record CloneInstaller(CloneSource source, String clockState) {
     private static final String CLOCK = "clock.txt";
 
     /** Returns a donor's {@link #clockState}. */
-    public static String clockStateOf(Device device) throws IOException {
+    public static String readClockState(Device device) throws IOException {
         return device.exists(CLOCK) ? new String(AtomicFile.read(device, CLOCK), UTF_8) : "";
     }
 
@@ -41,7 +41,7 @@ public record CloneInstaller(CloneSource source, String clockState) {
      *     or if the disk fails
      */
     public void closeAndInstall(StoreEngine store, Device device) throws IOException {
-        store.closeAndReplace(() -> {
+        store.closeAndReplaceFiles(() -> {
             try {
                 install(device);
             } finally {
@@ -54,7 +54,7 @@ public record CloneInstaller(CloneSource source, String clockState) {
 
     private void install(Device device) throws IOException {
         StoreMetadata own = StoreMetadata.read(device);
-        device.requireLock();
+        device.requireLockHeld();
         BucketDirectorySwap.deleteTree(device, CloneStagingDirectory.BUCKETS);
         device.delete(CLOCK); // its contents depend on the bucket count
         device.syncDirectory("");
@@ -67,7 +67,7 @@ public record CloneInstaller(CloneSource source, String clockState) {
                         own.partitionCount(),
                         source.bucketCount(),
                         own.segmentSizeBytes(),
-                        (hasCompressed ? own.withAlso(FormatFeatures.COMPRESSED) : own)
+                        (hasCompressed ? own.withAddedFeature(FormatFeatures.COMPRESSED) : own)
                                 .listedFeatures())
                 .write(device);
         if (!clockState.isEmpty()) {

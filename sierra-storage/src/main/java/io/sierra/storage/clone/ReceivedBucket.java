@@ -54,10 +54,10 @@ public final class ReceivedBucket {
     /**
      * Returns the positions of the listed files that have not been received in the listed version.
      */
-    public List<Integer> missingOf(List<SnapshotFileInfo> listing) throws IOException {
+    public List<Integer> indexesOfMissingFiles(List<CloneFileInfo> listing) throws IOException {
         Set<String> received = Set.copyOf(device.list(markers));
         Set<String> present = Set.copyOf(tree.files());
-        Predicate<SnapshotFileInfo> isReceived =
+        Predicate<CloneFileInfo> isReceived =
                 file -> received.contains(markerOf(file)) && present.contains(file.name());
         return IntStream.range(0, listing.size())
                 .filter(position -> !isReceived.test(listing.get(position)))
@@ -66,7 +66,7 @@ public final class ReceivedBucket {
     }
 
     /** Durably deletes everything except the given files, which have been received. */
-    public void retainOnly(Collection<SnapshotFileInfo> kept) throws IOException {
+    public void retainOnly(Collection<CloneFileInfo> kept) throws IOException {
         // Markers go first, so that an old marker never makes a new, unfinished file count as
         // received.
         device.createDirectories(markers);
@@ -79,8 +79,7 @@ public final class ReceivedBucket {
         }
         device.syncDirectory(markers);
 
-        Set<String> keptNames =
-                kept.stream().map(SnapshotFileInfo::name).collect(Collectors.toSet());
+        Set<String> keptNames = kept.stream().map(CloneFileInfo::name).collect(Collectors.toSet());
         for (String name : tree.files()) {
             if (!keptNames.contains(name)) {
                 delete(name);
@@ -115,9 +114,9 @@ public final class ReceivedBucket {
 
     /**
      * Creates an empty file, which the caller fills, finishes, closes and passes to {@link
-     * #accept}.
+     * #verifyAndAccept}.
      */
-    public ReceivedFileWriter create(SnapshotFileInfo file) throws IOException {
+    public ReceivedFileWriter create(CloneFileInfo file) throws IOException {
         String path = file.pathIn(bucketId);
         if (!device.exists(DevicePath.parent(path))) {
             device.createDirectories(DevicePath.parent(path));
@@ -132,13 +131,13 @@ public final class ReceivedBucket {
      * @param dataEnd for a segment, the end of its frames
      * @return the corruption, or null if the file is intact
      */
-    public @Nullable String accept(SnapshotFileInfo file, long dataEnd) throws IOException {
+    public @Nullable String verifyAndAccept(CloneFileInfo file, long dataEnd) throws IOException {
         String path = file.pathIn(bucketId);
         if (file.isOpenSegment()) {
             // Appends zeros after the last frame. Without them, recovery would treat the segment as
             // truncated.
             try (DeviceFile segment = device.open(path)) {
-                segment.setSize(dataEnd + FrameEncoder.lengthOfEmpty());
+                segment.setSize(dataEnd + FrameEncoder.lengthOfEmptyFrame());
                 segment.sync();
             }
         }
@@ -150,7 +149,7 @@ public final class ReceivedBucket {
         return corruption;
     }
 
-    private @Nullable String corruptionOf(SnapshotFileInfo file, long dataEnd) throws IOException {
+    private @Nullable String corruptionOf(CloneFileInfo file, long dataEnd) throws IOException {
         String path = file.pathIn(bucketId);
         if (file.isSegment()) {
             SegmentId segment =
@@ -174,7 +173,7 @@ public final class ReceivedBucket {
         device.syncDirectory(DevicePath.parent(tree.pathOf(name)));
     }
 
-    private static String markerOf(SnapshotFileInfo file) {
+    private static String markerOf(CloneFileInfo file) {
         return file.name().replace('/', '_') + "@" + Long.toHexString(file.version());
     }
 }

@@ -21,7 +21,9 @@ public final class ReceivedFileWriter implements AutoCloseable {
     ReceivedFileWriter(DeviceFile file, long lengthBytes) {
         this.file = file;
         this.buffer =
-                arena.allocate(aligned(Math.clamp(lengthBytes, 1, BUFFER_BYTES)), file.blockBytes())
+                arena.allocate(
+                                aligned(Math.clamp(lengthBytes, 1, BUFFER_BYTES)),
+                                file.alignmentBytes())
                         .asByteBuffer();
     }
 
@@ -46,7 +48,7 @@ public final class ReceivedFileWriter implements AutoCloseable {
     }
 
     private int aligned(int lengthBytes) {
-        return Math.ceilDiv(lengthBytes, file.blockBytes()) * file.blockBytes();
+        return Math.ceilDiv(lengthBytes, file.alignmentBytes()) * file.alignmentBytes();
     }
 
     @Override

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * Records which sealed segments of a store still equal their copies in the backup from which the
  * store was restored, so that a node with a {@link Seed} need not download them (rule N7 in
  * docs/internals/replication.md). A checksum counts only while its file keeps the recorded
- * {@linkplain Device#versionOf version}, which every rewrite changes.
+ * {@linkplain Device#modificationStampOf version}, which every rewrite changes.
  *
  * <p>Each line of the file has the path of a segment, its version, and the backup's SHA-256.
  */
@@ -27,7 +27,7 @@ public final class RestoredSegmentChecksums {
     /** Adds a segment whose data file is now at {@code currentPath}. */
     public void add(Device device, SegmentId segment, String currentPath, String sha256)
             throws IOException {
-        lines.append(keyOf(segment.dataFile(), device.versionOf(currentPath)))
+        lines.append(keyOf(segment.dataFile(), device.modificationStampOf(currentPath)))
                 .append(' ')
                 .append(sha256)
                 .append('\n');
@@ -42,10 +42,10 @@ public final class RestoredSegmentChecksums {
 
     /** Returns the checksums of the listed segments that are unchanged, by segment number. */
     public static Map<Integer, String> of(
-            Device device, int bucketId, List<SnapshotFileInfo> listing) {
+            Device device, int bucketId, List<CloneFileInfo> listing) {
         Map<String, String> recorded = read(device);
         Map<Integer, String> unchanged = new TreeMap<>();
-        for (SnapshotFileInfo file : listing) {
+        for (CloneFileInfo file : listing) {
             String sha256 = recorded.get(keyOf(file.pathIn(bucketId), file.version()));
             if (sha256 != null) {
                 unchanged.put(file.segmentNumber(), sha256);

@@ -42,7 +42,7 @@ public record Seed(Device device) {
      * Turns a standby into a blank directory with a seed. Does nothing to any other directory. Call
      * before the store is opened. After a crash, the next call continues.
      */
-    public void adoptStandby() throws IOException {
+    public void createFromStandby() throws IOException {
         if (!device.exists(BackupDirectoryLayout.UNFINISHED_RESTORE)
                 || device.exists(StoreMetadata.PATH)
                 || !(exists() || BackupDirectoryLayout.isStandby(device))) {
@@ -114,8 +114,8 @@ public record Seed(Device device) {
      * @param checksums the donor's {@link RestoredSegmentChecksums}
      * @return the files of the listing that the seed does not replace
      */
-    public List<SnapshotFileInfo> retainMatching(
-            int bucketId, List<SnapshotFileInfo> listing, Map<Integer, String> checksums)
+    public List<CloneFileInfo> retainMatching(
+            int bucketId, List<CloneFileInfo> listing, Map<Integer, String> checksums)
             throws IOException {
         Set<Integer> kept = new TreeSet<>();
         for (SegmentId segment : segmentsOf(bucketId)) {
@@ -125,7 +125,7 @@ public record Seed(Device device) {
                 delete(segment);
             }
         }
-        for (SnapshotFileInfo file : listing) {
+        for (CloneFileInfo file : listing) {
             if (file.isSegment() && !kept.contains(file.segmentNumber())) {
                 deleteRecord(segment(bucketId, file.segmentNumber())); // of a missing segment
             }
@@ -146,7 +146,7 @@ public record Seed(Device device) {
                 && found.get().sha256().equals(checksums.get(segment.segmentNumber()))
                 && found.get().nextSha256().equals(checksums.get(segment.segmentNumber() + 1))
                 && found.get().indexVersion() == OfflineIndexFileManager.formatVersion()
-                && found.get().describes(device, inSeed(segment.directory()));
+                && found.get().matchesDirectory(device, inSeed(segment.directory()));
     }
 
     /**
@@ -217,7 +217,7 @@ public record Seed(Device device) {
         deleteRecord(segment);
         Optional<String> link = device.linkTarget(inSeed(segment.dataFile()));
         if (link.isPresent()) {
-            ColdFiles.deleteOwnFile(device, link.get());
+            ColdFiles.deleteLinkTarget(device, link.get());
         }
         BucketDirectorySwap.deleteTree(device, inSeed(segment.directory()));
         device.syncDirectory(inSeed(SegmentId.segmentsDirectory(segment.bucketId())));
@@ -246,7 +246,7 @@ public record Seed(Device device) {
 
     private List<Integer> numbersIn(String directory) throws IOException {
         return device.list(directory).stream()
-                .map(SegmentId::numberOf)
+                .map(SegmentId::parseDirectoryName)
                 .filter(number -> number >= 0)
                 .toList();
     }

@@ -75,18 +75,18 @@ final class BlockedTombstoneFinder {
     }
 
     /** Blocks the tombstones that cover an event in the corrupt parts of a segment. */
-    void onDamage(SegmentId segment, List<RetainedCorruptRange> damage) throws IOException {
+    void onCorruption(SegmentId segment, List<RetainedCorruptRange> corruption) throws IOException {
         for (Tombstone erasure : batch) {
             if (erasure.expiry() instanceof Expiry.Prefix) {
-                damage.stream()
+                corruption.stream()
                         .filter(part ->
                                 part.partitionId() == RetainedCorruptRange.UNKNOWN
                                         || part.partitionId() == erasure.partitionId())
                         .forEach(part -> block(erasure, "a possible event", part.problem()));
             }
-            for (Tombstone ofStream : erasure.byStream()) {
+            for (Tombstone ofStream : erasure.splitByStream()) {
                 if (!reasons.containsKey(erasure)) {
-                    findEventIn(segment.segmentNumber(), damage, ofStream, erasure);
+                    findEventIn(segment.segmentNumber(), corruption, ofStream, erasure);
                 }
             }
         }
@@ -94,7 +94,7 @@ final class BlockedTombstoneFinder {
 
     private void findEventIn(
             int segmentNumber,
-            List<RetainedCorruptRange> damage,
+            List<RetainedCorruptRange> corruption,
             Tombstone erasure,
             Tombstone tombstone)
             throws IOException {
@@ -105,13 +105,13 @@ final class BlockedTombstoneFinder {
         while (version >= erasure.firstVersion()) {
             boolean isInSegment = FrameLocation.segmentNumber(found.location()) == segmentNumber;
             for (RetainedCorruptRange part :
-                    isInSegment ? damage : List.<RetainedCorruptRange>of()) {
+                    isInSegment ? corruption : List.<RetainedCorruptRange>of()) {
                 if (part.covers(FrameLocation.fileOffset(found.location()))) {
                     block(tombstone, "version " + version, part.problem());
                     return;
                 }
             }
-            long before = (isInSegment ? version : found.firstInSegment()) - 1;
+            long before = (isInSegment ? version : found.firstNumberInSegment()) - 1;
             version = index.lastStreamVersionUpTo(key.high(), key.low(), before, found);
         }
     }
@@ -122,10 +122,10 @@ final class BlockedTombstoneFinder {
      *
      * @param unsure partitions whose obsolete entries are not all known
      */
-    void onDamageAmongObsoleteEntries(
-            SegmentId segment, List<RetainedCorruptRange> damage, Set<Integer> unsure)
+    void onCorruptionAmongObsoleteEntries(
+            SegmentId segment, List<RetainedCorruptRange> corruption, Set<Integer> unsure)
             throws IOException {
-        for (RetainedCorruptRange part : damage) {
+        for (RetainedCorruptRange part : corruption) {
             boolean isUnattributed = part.partitionId() == RetainedCorruptRange.UNKNOWN;
             String bytes = isUnattributed ? bytesOf(segment, part) : "";
             for (Tombstone erasure : batch) {
@@ -147,7 +147,7 @@ final class BlockedTombstoneFinder {
         }
         ByteBuffer bytes = ByteBuffer.allocate((int) (part.end() - part.start()));
         try (DeviceFile file = files.device().openForReading(segment.dataFile())) {
-            if (file.compression() != null) {
+            if (file.compressedSegment() != null) {
                 return null; // an undecodable record, and the dictionary, may hold any stream
             }
             file.read(bytes, part.start());

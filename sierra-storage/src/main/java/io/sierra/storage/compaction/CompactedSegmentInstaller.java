@@ -51,11 +51,12 @@ final class CompactedSegmentInstaller {
     /**
      * The result of compacting a segment.
      *
-     * @param damage corrupt parts, which were copied to the new file
+     * @param corruption corrupt parts, which were copied to the new file
      * @param unsure see {@link ObsoleteEntryFinder.Result}
      * @param isIndexStale true if the index may refer to events that were removed
      */
-    record Outcome(List<RetainedCorruptRange> damage, Set<Integer> unsure, boolean isIndexStale) {
+    record Outcome(
+            List<RetainedCorruptRange> corruption, Set<Integer> unsure, boolean isIndexStale) {
         private static Outcome skipped(String problem) {
             return new Outcome(
                     List.of(RetainedCorruptRange.wholeSegment(problem)),
@@ -80,7 +81,7 @@ final class CompactedSegmentInstaller {
         this.lastVersions = lastVersions;
         this.isClosed = isClosed;
         this.temporaryPath = SegmentId.bucketDirectory(bucketId) + "/erasing.evts";
-        this.watchedDevice = archive.stalls().reporting(files.device());
+        this.watchedDevice = archive.stallDetector().withProgressTracking(files.device());
     }
 
     /** Deletes the temporary file of an interrupted compaction. */
@@ -128,7 +129,7 @@ final class CompactedSegmentInstaller {
                         Outcome.skipped(
                                 files.device().describe(segment.dataFile()) + " is missing");
             }
-            archive.afterErasing(segment, isClosed);
+            archive.afterCompaction(segment, isClosed);
             return outcome;
         }
     }
@@ -140,7 +141,7 @@ final class CompactedSegmentInstaller {
             BooleanSupplier isUrgent)
             throws IOException {
         SegmentEnd end = files.endOf(segment);
-        if (end == null || !end.hasDataEnd()) {
+        if (end == null || !end.hasDataEndOffset()) {
             return Outcome.skipped(
                     files.device().describe(segment.dataFile())
                             + ": cannot determine the end of the segment because the next segment"
@@ -149,8 +150,8 @@ final class CompactedSegmentInstaller {
         CompactionPlan plan = plan(segment, end, tombstones, partitionIds, isUrgent);
         SegmentEraser eraser = plan.eraser();
         if (plan.isNeeded()) {
-            archive.beforeErasing(segment.segmentNumber());
-            write(eraser, segment, end.dataEnd(), tombstones);
+            archive.beforeCompaction(segment.segmentNumber());
+            write(eraser, segment, end.dataEndOffset(), tombstones);
         }
         // Unconditional, because an earlier attempt may have stopped right after its rename.
         files.mappings().invalidate(segment.dataFile());
@@ -161,8 +162,8 @@ final class CompactedSegmentInstaller {
         files.device().syncDirectory(segment.directory());
         files.device().syncDirectory(SegmentId.bucketDirectory(bucketId));
         // A rebuilt index would stop at the corruption; the old index still shows what is lost.
-        boolean isIndexStale = plan.hasRuns() && eraser.damage().isEmpty();
-        return new Outcome(eraser.damage(), plan.unsure(), isIndexStale);
+        boolean isIndexStale = plan.hasRuns() && eraser.corruptRanges().isEmpty();
+        return new Outcome(eraser.corruptRanges(), plan.unsure(), isIndexStale);
     }
 
     /** Returns the size of the file that {@link #replace} would write, or 0 for no file. */
@@ -170,12 +171,14 @@ final class CompactedSegmentInstaller {
             throws IOException {
         try {
             SegmentEnd end = files.endOf(segment);
-            if (end == null || !end.hasDataEnd()) {
+            if (end == null || !end.hasDataEndOffset()) {
                 return 0;
             }
             CompactionPlan plan =
                     plan(segment, end, tombstones, partitionIds, /* isUrgent= */ () -> true);
-            return plan.isNeeded() ? plan.eraser().packedBytes(open(segment), end.dataEnd()) : 0;
+            return plan.isNeeded()
+                    ? plan.eraser().maxPackedBytes(open(segment), end.dataEndOffset())
+                    : 0;
         } catch (CorruptSegmentException _) {
             return 0; // reported by replace
         }
@@ -193,27 +196,28 @@ final class CompactedSegmentInstaller {
             BooleanSupplier isUrgent)
             throws IOException {
         ObsoleteEntryFinder.Result obsolete =
-                files.features().has(FormatFeatures.REPLICAS)
+                files.features().isEnabled(FormatFeatures.REPLICAS)
                         ? ObsoleteEntryFinder.in(
-                                SegmentReadThrottle.search(segment, open(segment), isUrgent),
+                                SegmentReadThrottle.newFrameFinder(
+                                        segment, open(segment), isUrgent),
                                 end,
                                 partitionIds)
                         : ObsoleteEntryFinder.Result.NOTHING;
         GoneFramePlanner runs =
-                tombstones.hasExpiries()
+                tombstones.hasExpiryTombstones()
                         ? new GoneFramePlanner(
                                 id -> !obsolete.unproven().contains(id), lastVersions)
                         : null;
         SegmentEraser eraser =
-                new SegmentEraser(segment, tombstones::erase, obsolete.offsets()::contains)
-                        .expiring(tombstones::expire, runs)
-                        .passingDamage()
-                        .restingUnless(isUrgent);
+                new SegmentEraser(segment, tombstones::isErased, obsolete.offsets()::contains)
+                        .withExpiry(tombstones::isExpired, runs)
+                        .withCorruptFramesRetained()
+                        .withThrottlingUnless(isUrgent);
         boolean isNeeded =
-                eraser.isNeeded(open(segment), end.dataEnd())
-                        || isMostlyUnused(segment, end.dataEnd());
+                eraser.needsRewrite(open(segment), end.dataEndOffset())
+                        || isMostlyUnused(segment, end.dataEndOffset());
         return new CompactionPlan(
-                eraser, isNeeded, runs != null && runs.hasRuns(), obsolete.unsure());
+                eraser, isNeeded, runs != null && runs.hasExpiredRanges(), obsolete.unsure());
     }
 
     /** Returns true if the file is mostly unused space, as after an early roll for compaction. */
@@ -236,16 +240,16 @@ final class CompactedSegmentInstaller {
                     /* packs= */ true,
                     watchedDevice,
                     temporaryPath);
-            if (tombstones.hasExpiries()) {
+            if (tombstones.hasExpiryTombstones()) {
                 catalogue
                         .get()
-                        .beforeExpiry(
+                        .recordExpiringEvents(
                                 segment.segmentNumber(),
                                 tombstones,
-                                /* isCorrupt= */ !eraser.damage().isEmpty(),
-                                archive.stalls().reporting(isClosed));
+                                /* isCorrupt= */ !eraser.corruptRanges().isEmpty(),
+                                archive.stallDetector().withProgressTracking(isClosed));
             }
-            ArchiveIntentLog.beforeReplacing(files.device(), segment);
+            ArchiveIntentLog.recordReplaceIntent(files.device(), segment);
             files.device().rename(temporaryPath, segment.dataFile());
         } catch (IOException e) {
             deleteLeftOver(); // frees the space if the disk is full

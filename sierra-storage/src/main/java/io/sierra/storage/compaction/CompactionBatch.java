@@ -42,7 +42,7 @@ final class CompactionBatch {
             Predicate<Tombstone> isApplied,
             int examinedSegments)
             throws IOException {
-        boolean isReplicated = files.features().has(FormatFeatures.REPLICAS);
+        boolean isReplicated = files.features().isEnabled(FormatFeatures.REPLICAS);
         this.tombstones = tombstones;
         this.blockedFinder = new BlockedTombstoneFinder(files, index, tombstones, isReplicated);
         this.firstUnexamined = isReplicated ? examinedSegments : Integer.MAX_VALUE;
@@ -87,11 +87,11 @@ final class CompactionBatch {
 
     /** Marks a segment as compacted, and blocks the tombstones that its corrupt parts affect. */
     void onDone(SegmentId segment, CompactedSegmentInstaller.Outcome outcome) throws IOException {
-        if (!outcome.damage().isEmpty()) {
-            blockedFinder.onDamage(segment, outcome.damage());
+        if (!outcome.corruption().isEmpty()) {
+            blockedFinder.onCorruption(segment, outcome.corruption());
             if (segment.segmentNumber() >= firstUnexamined) {
-                blockedFinder.onDamageAmongObsoleteEntries(
-                        segment, outcome.damage(), outcome.unsure());
+                blockedFinder.onCorruptionAmongObsoleteEntries(
+                        segment, outcome.corruption(), outcome.unsure());
                 examinedEnd = Math.min(examinedEnd, segment.segmentNumber());
             }
         }

@@ -76,7 +76,7 @@ public final class CompactionCheckpoint {
     }
 
     /** Deletes the checkpoint. Call after restoring older files, which may hold erased events. */
-    public static void forget(Device device, int bucketId) throws IOException {
+    public static void delete(Device device, int bucketId) throws IOException {
         if (device.exists(pathIn(bucketId))) {
             device.delete(pathIn(bucketId));
             device.syncDirectory(SegmentId.bucketDirectory(bucketId));
@@ -84,7 +84,7 @@ public final class CompactionCheckpoint {
     }
 
     /** Returns, by partition, the number of the first tombstone that compaction has not applied. */
-    public static IntToLongFunction firstPendingIn(Device device, int bucketId) {
+    public static IntToLongFunction readFirstPendingTombstones(Device device, int bucketId) {
         return read(device, bucketId)::next;
     }
 

@@ -59,8 +59,8 @@ final class CompactionProgressReporter {
     private void countAll() {
         List<Tombstone> all;
         synchronized (waiting) { // so that no tombstone moves to the heap in between
-            count = waiting.excess().queued();
-            oldestNanos = waiting.excess().oldestQueuedNanos();
+            count = waiting.overflowQueue().queued();
+            oldestNanos = waiting.overflowQueue().oldestQueuedNanos();
             all = waiting.all();
         }
         boolean isBlocked = problem != null || waiting.blockReasonOf(all) != null;
@@ -72,16 +72,17 @@ final class CompactionProgressReporter {
     }
 
     private void countTombstonesOf(StreamId stream) {
-        StreamId snapshots = SnapshotStreamNaming.of(stream);
+        StreamId snapshots = SnapshotStreamNaming.snapshotStreamOf(stream);
         Set<StreamId> streams = snapshots == null ? Set.of(stream) : Set.of(stream, snapshots);
         // The excess comes first, because tombstones move from there to the heap.
-        waiting.excess().forEachQueuedAbout(stream, this::countQueued);
+        waiting.overflowQueue().forEachQueuedAbout(stream, this::countQueued);
         if (snapshots != null) {
             countQueuedNaming(Set.of(snapshots));
         }
         countMatching(
                 waiting.all(),
-                tombstone -> tombstone.isAbout(stream) || streams.contains(tombstone.streamId()));
+                tombstone ->
+                        tombstone.mayCoverStream(stream) || streams.contains(tombstone.streamId()));
         if (count == 0) { // a reason or deadline can be in a later segment than the events
             Set<StreamId> records = new HashSet<>();
             streams.forEach(each -> records.addAll(recordStreamsOf(each)));
@@ -92,7 +93,7 @@ final class CompactionProgressReporter {
 
     private void countQueuedNaming(Set<StreamId> streams) {
         for (StreamId stream : streams) {
-            waiting.excess()
+            waiting.overflowQueue()
                     .forEachQueuedAbout(
                             stream,
                             tombstone -> {

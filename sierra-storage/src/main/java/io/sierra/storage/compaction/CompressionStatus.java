@@ -17,7 +17,7 @@ public record CompressionStatus(
     public static final CompressionStatus NONE = new CompressionStatus(0, 0, 0, 0, "");
 
     /** Returns the sum of both statuses, with the first problem. */
-    public CompressionStatus and(CompressionStatus other) {
+    public CompressionStatus plus(CompressionStatus other) {
         return new CompressionStatus(
                 compressedSegments + other.compressedSegments,
                 storedBytes + other.storedBytes,

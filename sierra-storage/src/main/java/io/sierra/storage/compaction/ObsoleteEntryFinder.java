@@ -27,7 +27,7 @@ final class ObsoleteEntryFinder implements LogWalk.Listener {
     private final Map<Integer, Set<Long>> offsets = new HashMap<>();
 
     private final Set<Integer> withGaps = new HashSet<>();
-    private boolean hasDamage;
+    private boolean hasCorruption;
 
     /**
      * The result of a search for obsolete entries.
@@ -47,16 +47,17 @@ final class ObsoleteEntryFinder implements LogWalk.Listener {
             throws IOException {
         ObsoleteEntryFinder entries = new ObsoleteEntryFinder();
         LogWalk walk = new LogWalk(partitionIds, entries);
-        try (FrameWalk frames = FrameWalk.upTo(search, end.dataEnd())) {
-            walk.read(frames);
+        try (FrameWalk frames = FrameWalk.upTo(search, end.dataEndOffset())) {
+            walk.replayAll(frames);
         }
         Set<Integer> unsure = new HashSet<>();
         Set<Integer> unproven = new HashSet<>(entries.withGaps);
         for (Position last : walk.positions()) {
             int id = last.partitionId();
             Position position = end.positionOf(id);
-            boolean fits = position != null && !position.damaged() && walk.fits(position);
-            boolean isUnsure = entries.hasDamage && (!fits || entries.withGaps.contains(id));
+            boolean fits =
+                    position != null && !position.corrupted() && walk.isValidLogEnd(position);
+            boolean isUnsure = entries.hasCorruption && (!fits || entries.withGaps.contains(id));
             if (isUnsure) {
                 unsure.add(id);
             }
@@ -75,7 +76,7 @@ final class ObsoleteEntryFinder implements LogWalk.Listener {
     }
 
     @Override
-    public void onConfirmed(int partitionId, UncommittedEntry entry) {
+    public void onCommitted(int partitionId, UncommittedEntry entry) {
         offsetsOf(partitionId).remove(entry.fileOffset());
     }
 
@@ -86,8 +87,8 @@ final class ObsoleteEntryFinder implements LogWalk.Listener {
     }
 
     @Override
-    public void onDamage(CorruptRange damage) {
-        hasDamage = true;
+    public void onCorruption(CorruptRange corruption) {
+        hasCorruption = true;
     }
 
     private Set<Long> offsetsOf(int partitionId) {

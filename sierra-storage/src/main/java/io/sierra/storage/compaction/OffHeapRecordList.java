@@ -81,7 +81,7 @@ final class OffHeapRecordList implements AutoCloseable {
     /** Returns a mapped copy of a block, or null if the disk cannot take the block. */
     private @Nullable MemorySegment tryToWrite(MemorySegment block) {
         try {
-            if (!SegmentPreallocator.hasSpace(device, block.byteSize())) {
+            if (!SegmentPreallocator.hasDiskSpace(device, block.byteSize())) {
                 throw new IOException("the disk is full");
             }
             device.delete(path);

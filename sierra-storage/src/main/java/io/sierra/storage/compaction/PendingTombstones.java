@@ -138,9 +138,9 @@ public final class PendingTombstones {
         this.confirmed = confirmed;
         this.excess = excess;
         this.delayMillis = delayMillis;
-        hidden.include(excess);
-        confirmed.include(excess);
-        budget.set(bucketId, 0); // a reopened bucket starts afresh
+        hidden.setOverflow(excess);
+        confirmed.setOverflow(excess);
+        budget.setUsage(bucketId, 0); // a reopened bucket starts afresh
     }
 
     /**
@@ -158,12 +158,12 @@ public final class PendingTombstones {
         if (sequence != PendingTombstone.NO_SEQUENCE) {
             onInLog(tombstone.partitionId(), tombstone.number() + 1);
         }
-        if (!hasExcess() && hasRoomInHeap()) {
+        if (!hasSpilledTombstones() && hasRoomInHeap()) {
             addToHeap(pending);
         } else {
             excess.add(pending, nowMillis);
-            hidden.onOverflow(tombstone);
-            confirmed.onOverflow(tombstone);
+            hidden.onAddedToOverflow(tombstone);
+            confirmed.onAddedToOverflow(tombstone);
         }
     }
 
@@ -175,7 +175,7 @@ public final class PendingTombstones {
     private void addToHeap(PendingTombstone pending) {
         Tombstone tombstone = pending.tombstone();
         if (pending.sequence() != PendingTombstone.NO_SEQUENCE) {
-            hidden.notePosition(tombstone, pending.sequence());
+            hidden.recordPosition(tombstone, pending.sequence());
         }
         hidden.add(tombstone);
         if (confirmed.add(tombstone)) {
@@ -185,17 +185,17 @@ public final class PendingTombstones {
     }
 
     private boolean hasRoomInHeap() {
-        return confirmed.count() < MAX_PENDING
+        return confirmed.inMemoryCount() < MAX_PENDING
                 && (heldBytes <= budget.bytesPerBucket() / GUARANTEED_SHARE_DIVISOR
-                        || !budget.hasReached(100));
+                        || !budget.hasReachedPercent(100));
     }
 
     /** Returns true if tombstones wait on disk for room in the heap. */
-    public boolean hasExcess() {
+    public boolean hasSpilledTombstones() {
         return excess.queued() > 0;
     }
 
-    public TombstoneOverflowQueue excess() {
+    public TombstoneOverflowQueue overflowQueue() {
         return excess;
     }
 
@@ -208,7 +208,7 @@ public final class PendingTombstones {
 
     private void hold(long moreBytes) {
         heldBytes += moreBytes;
-        budget.set(bucketId, heldBytes);
+        budget.setUsage(bucketId, heldBytes);
     }
 
     private static long bytesOf(Tombstone tombstone) {
@@ -235,7 +235,7 @@ public final class PendingTombstones {
     }
 
     boolean hasExpiries() {
-        return confirmed.hasExpiries();
+        return confirmed.hasExpiryTombstones();
     }
 
     /** Returns true if retention should pause. */
@@ -244,15 +244,15 @@ public final class PendingTombstones {
     }
 
     /** Returns true if another tombstone that needs this feature stays within its limit. */
-    public boolean hasSpace(String feature) {
+    public boolean isBelowLimit(String feature) {
         return !hasReached(feature.equals(FormatFeatures.EXPIRED) ? EXPIRY_PERCENT : 100);
     }
 
     /** Returns true if this percentage of the bucket's limit or of the store's budget is used. */
     private boolean hasReached(int percent) {
-        int count = confirmed.count() + excess.queued();
+        int count = confirmed.inMemoryCount() + excess.queued();
         return count >= MAX_PENDING / 100 * percent
-                || (count >= MIN_PENDING / 100 * percent && budget.hasReached(percent));
+                || (count >= MIN_PENDING / 100 * percent && budget.hasReachedPercent(percent));
     }
 
     /**
@@ -287,7 +287,7 @@ public final class PendingTombstones {
 
     /** Returns true if the next batch is part of working off tombstones that exceeded the heap. */
     synchronized boolean isCatchingUp() {
-        return hasLoadedExcess || hasExcess();
+        return hasLoadedExcess || hasSpilledTombstones();
     }
 
     /**
@@ -375,7 +375,7 @@ public final class PendingTombstones {
     }
 
     /** Returns a lower bound for the numbers of a partition's pending tombstones. */
-    public synchronized long firstPendingNumber(int partitionId) {
+    public synchronized long firstPendingTombstoneNumber(int partitionId) {
         return all().stream()
                 .filter(tombstone -> tombstone.partitionId() == partitionId)
                 .mapToLong(Tombstone::number)
@@ -383,19 +383,19 @@ public final class PendingTombstones {
     }
 
     /** Returns the time of the oldest pending tombstone, or {@link Long#MAX_VALUE}. */
-    public synchronized long oldestNanos() {
+    public synchronized long oldestTimestampNanos() {
         return all().stream()
                 .mapToLong(Tombstone::timeNanos)
                 .reduce(excess.oldestQueuedNanos(), Math::min);
     }
 
     /** Returns the number after the partition's highest tombstone applied since startup, or 0. */
-    public long appliedEnd(int partitionId) {
+    public long appliedTombstonesEnd(int partitionId) {
         return appliedEnds.getOrDefault(partitionId, 0L);
     }
 
     /** Returns the committed tombstones that are in effect. */
-    public TombstoneSet confirmed() {
+    public TombstoneSet committedTombstones() {
         return confirmed;
     }
 
@@ -457,7 +457,7 @@ public final class PendingTombstones {
 
     private boolean canRemoveApplied(long nowMillis) {
         AppliedEntry oldest = done.peek();
-        return oldest != null && (hasExcess() || isReaderGraceOver(oldest, nowMillis));
+        return oldest != null && (hasSpilledTombstones() || isReaderGraceOver(oldest, nowMillis));
     }
 
     private static boolean isReaderGraceOver(AppliedEntry entry, long nowMillis) {
@@ -486,7 +486,7 @@ public final class PendingTombstones {
 
     /** Not during a batch, whose end would take a tombstone that was added again for applied. */
     private boolean canLoadExcess() {
-        return !isSelected && hasExcess() && hasRoomInHeap();
+        return !isSelected && hasSpilledTombstones() && hasRoomInHeap();
     }
 
     private synchronized boolean tryToLoadExcess(long nowMillis) {
@@ -507,7 +507,7 @@ public final class PendingTombstones {
                     }
                 };
         all().forEach(ifAhead);
-        while (hasExcess()) {
+        while (hasSpilledTombstones()) {
             ifAhead.accept(excess.take(nowMillis).tombstone());
         }
     }

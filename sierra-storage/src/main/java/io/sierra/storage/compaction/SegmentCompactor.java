@@ -93,7 +93,7 @@ public final class SegmentCompactor implements AutoCloseable {
     private final BucketFiles files;
     private final BucketIndex index;
     private final BucketReader reader;
-    private final IntFunction<@Nullable String> damage;
+    private final IntFunction<@Nullable String> corruption;
     private final BucketArchiver archive;
     private final Supplier<Catalogue> catalogue;
     private final PendingTombstones waiting;
@@ -142,7 +142,7 @@ public final class SegmentCompactor implements AutoCloseable {
      * Creates a compactor without tombstones.
      *
      * @param catalogue first called when there is work
-     * @param damage returns why a partition is offline, or null
+     * @param corruption returns why a partition is offline, or null
      */
     public SegmentCompactor(
             int bucketId,
@@ -155,27 +155,27 @@ public final class SegmentCompactor implements AutoCloseable {
             SegmentCompressor compressor,
             Supplier<Catalogue> catalogue,
             TombstoneSet confirmed,
-            IntFunction<@Nullable String> damage,
+            IntFunction<@Nullable String> corruption,
             LongConsumer onCorruptFrame) {
         this.onCorruptFrame = onCorruptFrame;
         this.bucketId = bucketId;
         this.files = files;
         this.index = index;
         this.reader = reader;
-        this.damage = damage;
+        this.corruption = corruption;
         this.archive = archive;
         this.bulkWrites = bulkWrites;
         this.catalogue = catalogue;
         this.waiting =
                 new PendingTombstones(
-                        reader.erasures(),
+                        reader.pendingTombstones(),
                         confirmed,
                         new TombstoneOverflowQueue(
                                 files.device(), bucketId, heapBudget.bytesPerBucket()),
                         files.eraseDelayMillis(),
                         heapBudget,
                         bucketId);
-        this.lookups = new TombstonedEventLocator(index, damage);
+        this.lookups = new TombstonedEventLocator(index, corruption);
         this.task =
                 new BackgroundTask(
                         "compaction of bucket " + bucketId,
@@ -189,7 +189,7 @@ public final class SegmentCompactor implements AutoCloseable {
                         archive,
                         compressor,
                         catalogue,
-                        lookups::isLastVersion,
+                        lookups::isLastStreamVersion,
                         task::isClosed);
     }
 
@@ -199,21 +199,22 @@ public final class SegmentCompactor implements AutoCloseable {
      *
      * @throws IOException if the disk cannot be read; the bucket must not be served then
      */
-    public void begin(Collection<PartitionLog> logs, int openSegment) throws IOException {
+    public void loadPendingTombstones(Collection<PartitionLog> logs, int openSegment)
+            throws IOException {
         partitionIds = logs.stream().map(PartitionLog::partitionId).toList();
         boolean hasTombstones =
-                files.features().has(FormatFeatures.ERASURES)
-                        || files.features().has(FormatFeatures.EXPIRED);
+                files.features().isEnabled(FormatFeatures.ERASURES)
+                        || files.features().isEnabled(FormatFeatures.EXPIRED);
         if (hasTombstones) {
             replacer.deleteLeftOver();
-            waiting.excess().deleteLeftOver();
-        } else if (!files.features().has(FormatFeatures.REPLICAS)) {
+            waiting.overflowQueue().deleteLeftOver();
+        } else if (!files.features().isEnabled(FormatFeatures.REPLICAS)) {
             return; // only replicas of older releases write tombstones without the feature
         }
         try {
             loadTombstones(logs, openSegment, hasTombstones);
         } catch (IOException | RuntimeException e) {
-            waiting.excess().close();
+            waiting.overflowQueue().close();
             throw e;
         }
         if (!waiting.isEmpty() && !hasTombstones) {
@@ -231,7 +232,9 @@ public final class SegmentCompactor implements AutoCloseable {
         }
         long loadedCount =
                 ends.entrySet().stream()
-                        .mapToLong(end -> end.getValue() - next(end.getKey().partitionId()))
+                        .mapToLong(end ->
+                                end.getValue()
+                                        - firstUncompactedTombstone(end.getKey().partitionId()))
                         .sum();
         try (TombstoneCompletionChecker prover = newProver()) {
             TombstoneLoader loader =
@@ -242,7 +245,7 @@ public final class SegmentCompactor implements AutoCloseable {
                         end.getKey(),
                         areExpected,
                         () -> {
-                            loader.load(id, next(id), end.getValue());
+                            loader.load(id, firstUncompactedTombstone(id), end.getValue());
                             return null;
                         });
             }
@@ -270,7 +273,7 @@ public final class SegmentCompactor implements AutoCloseable {
     }
 
     private TombstoneCompletionChecker newProver() {
-        return new TombstoneCompletionChecker(bucketId, files, index, reader, damage);
+        return new TombstoneCompletionChecker(bucketId, files, index, reader, corruption);
     }
 
     /** Spares the next startup the tombstones that this startup has proven applied. */
@@ -299,7 +302,7 @@ public final class SegmentCompactor implements AutoCloseable {
     }
 
     /** Adds a committed tombstone; see {@link PendingTombstone#sequence}. */
-    public void onConfirmed(Tombstone tombstone, long sequence) {
+    public void onTombstoneCommitted(Tombstone tombstone, long sequence) {
         waiting.add(tombstone, sequence, files.clock().millis());
     }
 
@@ -309,23 +312,23 @@ public final class SegmentCompactor implements AutoCloseable {
      *
      * @param removed partitions that the bucket no longer has
      */
-    public void handOverTo(SegmentCompactor successor, Set<Integer> removed) {
+    public void transferTombstonesTo(SegmentCompactor successor, Set<Integer> removed) {
         waiting.drainAheadOfLog(
                 tombstone -> {
                     if (!removed.contains(tombstone.partitionId())) {
-                        successor.onConfirmed(tombstone, PendingTombstone.NO_SEQUENCE);
+                        successor.onTombstoneCommitted(tombstone, PendingTombstone.NO_SEQUENCE);
                     }
                 },
                 files.clock().millis());
-        waiting.excess().close();
+        waiting.overflowQueue().close();
     }
 
     /** Returns the number of the partition's first tombstone that compaction has not applied. */
-    public long next(int partitionId) {
+    public long firstUncompactedTombstone(int partitionId) {
         return notes().next(partitionId);
     }
 
-    public PendingTombstones waiting() {
+    public PendingTombstones pendingTombstones() {
         return waiting;
     }
 
@@ -340,12 +343,13 @@ public final class SegmentCompactor implements AutoCloseable {
         lastCheckMillis = now;
         boolean needsRebalancing = waiting.needsRebalancing(now);
         if (needsRebalancing) {
-            task.request(); // in the background: moving thousands would stall appends
+            task.schedule(); // in the background: moving thousands would stall appends
         }
         checkSpace();
         long intervalMillis = throttle.intervalMillis(openSegment, files.eraseDelayMillis());
         boolean isDue = waiting.hasDue(now, intervalMillis, isUrgent());
-        isStalled = waiting.hasExcess() && (!(isDue || needsRebalancing) || isStuck(now));
+        isStalled =
+                waiting.hasSpilledTombstones() && (!(isDue || needsRebalancing) || isStuck(now));
         return isDue;
     }
 
@@ -360,12 +364,12 @@ public final class SegmentCompactor implements AutoCloseable {
      * Tombstones newer than the copy do not count, or the copy might never catch up with new trims.
      * Bucket thread only.
      */
-    public boolean isMakingRoom() {
+    public boolean isReclaimingTombstoneMemory() {
         long startNanos =
                 TimeUnit.MILLISECONDS.toNanos(copyStart.onMessage(files.clock().millis()));
-        return waiting.hasExcess()
+        return waiting.hasSpilledTombstones()
                 && !isStalled
-                && waiting.excess().oldestQueuedNanos() <= startNanos;
+                && waiting.overflowQueue().oldestQueuedNanos() <= startNanos;
     }
 
     private void checkSpace() {
@@ -379,7 +383,7 @@ public final class SegmentCompactor implements AutoCloseable {
     private boolean isUrgent() {
         return isDiskFull()
                 || missingBytes > 0
-                || bulkWrites.copies().read().decision() != Decision.WRITE;
+                || bulkWrites.replicaCopyProgress().read().decision() != Decision.WRITE;
     }
 
     private boolean isDiskFull() {
@@ -406,7 +410,7 @@ public final class SegmentCompactor implements AutoCloseable {
      */
     public boolean resume(int openSegment) {
         waiting.onDurable();
-        task.request();
+        task.schedule();
         if (openSegment == segmentToRoll) {
             throttle.onRollRequested(openSegment);
         }
@@ -425,7 +429,7 @@ public final class SegmentCompactor implements AutoCloseable {
         rollProblem = found;
     }
 
-    public boolean takeReplaced() {
+    public boolean getAndClearFileReplaced() {
         return replacer.takeReplaced();
     }
 
@@ -439,9 +443,9 @@ public final class SegmentCompactor implements AutoCloseable {
         if (batch.segmentsLeft() > 0) {
             return compactNext(batch); // one per step, so that shutdown and other buckets can run
         }
-        if (batch.erasures().hasExpiries()) {
-            index.renewRuns();
-            if (!catalogue.get().hasFollowed(Integer.MAX_VALUE, task::request)) {
+        if (batch.erasures().hasExpiryTombstones()) {
+            index.scheduleStaleIndexRewrites();
+            if (!catalogue.get().checkOrApplyExpiryDeltas(Integer.MAX_VALUE, task::schedule)) {
                 return false;
             }
         }
@@ -454,16 +458,16 @@ public final class SegmentCompactor implements AutoCloseable {
     private boolean compactNext(CompactionBatch batch) throws IOException {
         checkSpace();
         long coldBytes =
-                batch.segments().stream().mapToLong(archive::lengthBytesOf).max().orElse(0);
+                batch.segments().stream().mapToLong(archive::archivedBytesOf).max().orElse(0);
         Decision cold = coldBytes == 0 ? Decision.WRITE : bulkWrites.decide(coldBytes);
         // If nothing else can free space, one segment at a time borrows the space of appends,
         // because pending tombstones keep segments local. The new file must be able to move back.
         boolean skipsCold =
-                cold == Decision.WAIT || (cold == Decision.FULL && bulkWrites.cannotArchive());
-        IntPredicate isAllowed = number -> !skipsCold || !archive.has(number);
+                cold == Decision.WAIT || (cold == Decision.FULL && bulkWrites.isArchivingBlocked());
+        IntPredicate isAllowed = number -> !skipsCold || !archive.isArchived(number);
         Optional<Integer> next = batch.segments().stream().filter(isAllowed::test).findFirst();
         if (next.isEmpty()) {
-            long neededBytes = bulkWrites.rule().floorBytes() + coldBytes;
+            long neededBytes = bulkWrites.policy().minFreeBytes() + coldBytes;
             missingBytes = cold == Decision.FULL ? Math.max(0, neededBytes - usableBytes) : 0;
             if ((isDiskFull() || missingBytes > 0) && hasNewerTombstones(batch)) {
                 abandonBatch(); // the newer tombstones may free local space
@@ -490,20 +494,20 @@ public final class SegmentCompactor implements AutoCloseable {
     /** Like {@link #compactNext}, while the disk lacks space for a whole segment. */
     private boolean compactSmallest(CompactionBatch batch, IntPredicate isAllowed)
             throws IOException {
-        int sealed = index.sealedSegments();
+        int sealed = index.indexedSegmentCount();
         SmallestSegmentChooser sizes = batch.sizes();
         batch.segments().stream().filter(number -> !isAllowed.test(number)).forEach(sizes::remove);
         // Archived segments come last: compacting them frees no local space.
         Stream<Integer> candidates =
                 batch.segments().headSet(sealed).stream()
                         .filter(isAllowed::test)
-                        .sorted(Comparator.comparing(archive::has));
+                        .sorted(Comparator.comparing(archive::isArchived));
         int unmeasured = sizes.nextToMeasure(candidates, usableBytes);
         if (unmeasured != SmallestSegmentChooser.NONE) {
             sizes.put(
                     unmeasured,
                     replacer.measure(
-                            files.segment(bucketId, unmeasured), batch.erasures(), partitionIds));
+                            files.segmentId(bucketId, unmeasured), batch.erasures(), partitionIds));
             return true;
         }
         missingBytes = sizes.missingBytes(usableBytes);
@@ -520,28 +524,29 @@ public final class SegmentCompactor implements AutoCloseable {
     }
 
     private boolean compact(CompactionBatch batch, int next) throws IOException {
-        if (next >= index.sealedSegments()) {
+        if (next >= index.indexedSegmentCount()) {
             segmentToRoll = next;
             return false; // the bucket thread rolls the segment
         }
-        if (batch.erasures().hasExpiries()
-                && !catalogue.get().isReadyForExpiry(next, batch.nextSegment(), task::request)) {
+        if (batch.erasures().hasExpiryTombstones()
+                && !catalogue.get().isReadyForExpiry(next, batch.nextSegment(), task::schedule)) {
             return false;
         }
-        SegmentId segment = files.segment(bucketId, next);
+        SegmentId segment = files.segmentId(bucketId, next);
         CompactedSegmentInstaller.Outcome outcome =
                 replacer.replace(
                         segment,
                         batch.erasures(),
                         partitionIds,
                         isDiskFull()
-                                || waiting.hasExcess()
+                                || waiting.hasSpilledTombstones()
                                 || waiting.isLate(files.clock().millis()));
-        if (!outcome.damage().isEmpty()) {
-            onCorruptFrame.accept(FrameLocation.pack(next, outcome.damage().getFirst().start()));
+        if (!outcome.corruption().isEmpty()) {
+            onCorruptFrame.accept(
+                    FrameLocation.pack(next, outcome.corruption().getFirst().start()));
         }
         if (outcome.isIndexStale()) {
-            index.renew(next);
+            index.reindexAfterCompaction(next);
         }
         batch.onDone(segment, outcome); // skipped after a failure, so the segment is retried
         segmentsLeft = batch.segmentsLeft();
@@ -558,7 +563,7 @@ public final class SegmentCompactor implements AutoCloseable {
         }
         CompactionBatch batch = newBatch(tombstones);
         lastStepMillis = now;
-        waiting.onBegin(batch.erasures().hasExpiries(), now);
+        waiting.onBegin(batch.erasures().hasExpiryTombstones(), now);
         segmentsLeft = batch.segmentsLeft();
         currentBatch = batch;
         return batch;
@@ -616,7 +621,7 @@ public final class SegmentCompactor implements AutoCloseable {
         if (!isDiskFull()) {
             return failure;
         }
-        failure = failure == null ? index.sealingError() : failure;
+        failure = failure == null ? index.lastFlushError() : failure;
         return failure == null
                 ? null
                 : "%s; free up to %d bytes".formatted(failure, ampleBytes() - usableBytes);

@@ -74,7 +74,7 @@ public final class SegmentCompressor {
         this.files = files;
         this.device = files.device();
         this.archive = archive;
-        if (files.features().has(FormatFeatures.COMPRESSED)) {
+        if (files.features().isEnabled(FormatFeatures.COMPRESSED)) {
             deleteLeftovers();
         }
     }
@@ -105,7 +105,7 @@ public final class SegmentCompressor {
         if (retryAt != null && files.clock().millis() >= retryAt) {
             forget(number);
         }
-        return archive.has(number)
+        return archive.isArchived(number)
                 ? CompressionStatus.NONE
                 : examined.computeIfAbsent(number, this::examine);
     }
@@ -116,11 +116,15 @@ public final class SegmentCompressor {
     }
 
     private CompressionStatus examine(int number) {
-        SegmentId segment = archive.segment(number);
+        SegmentId segment = archive.segmentId(number);
         try (DeviceFile file = device.openForReading(segment.dataFile())) {
-            if (file.compression() != null) {
+            if (file.compressedSegment() != null) {
                 return new CompressionStatus(
-                        1, file.stored().size(), file.size() - FrameEncoder.lengthOfEmpty(), 0, "");
+                        1,
+                        file.physicalFile().size(),
+                        file.size() - FrameEncoder.lengthOfEmptyFrame(),
+                        0,
+                        "");
             }
             return device.exists(segment.directory() + "/" + INCOMPRESSIBLE)
                     ? CompressionStatus.NONE
@@ -159,7 +163,7 @@ public final class SegmentCompressor {
      * Deletes what a compaction has outdated. The caller has the lock, and syncs the directories.
      */
     public void afterCompaction(SegmentId segment) throws IOException {
-        if (files.features().has(FormatFeatures.COMPRESSED)) {
+        if (files.features().isEnabled(FormatFeatures.COMPRESSED)) {
             device.delete(temporaryPath(segment.segmentNumber())); // may contain erased data
             device.delete(segment.directory() + "/" + INCOMPRESSIBLE);
         }
@@ -177,14 +181,14 @@ public final class SegmentCompressor {
     }
 
     /** Compresses a compressed segment again, to replace a corrupt copy of its metadata. */
-    public void rewrite(int number, BooleanSupplier cancellation) {
+    public void recompress(int number, BooleanSupplier cancellation) {
         replace(number, /* isRewrite= */ true, WritePace.STEADY, cancellation);
     }
 
     private void replace(
             int number, boolean isRewrite, WritePace pace, BooleanSupplier cancellation) {
         BooleanSupplier isCancelled = () -> closed || cancellation.getAsBoolean();
-        SegmentId segment = archive.segment(number);
+        SegmentId segment = archive.segmentId(number);
         try {
             // Read without a lock, because the next segment may hang in cold storage.
             long dataEnd =
@@ -219,7 +223,7 @@ public final class SegmentCompressor {
         if (attempt.isRewrite ? statusOf(number).compressedSegments() == 0 : !isDue(number)) {
             return;
         }
-        if (!ArchiveIntentLog.of(device, segment).isEmpty()) {
+        if (!ArchiveIntentLog.pendingFilesOf(device, segment).isEmpty()) {
             // A copy in cold storage may be about to replace the file, so look again later.
             examined.put(number, CompressionStatus.NONE);
             retryAtMillis.put(number, files.clock().millis() + RETRY_MILLIS);
@@ -244,8 +248,8 @@ public final class SegmentCompressor {
         SegmentId segment = attempt.segment;
         DeviceFile source = device.openForReading(segment.dataFile());
         try (ValidFrameFinder search = paced(attempt, source)) {
-            long plainBytes = Math.min(source.stored().size(), attempt.dataEnd);
-            if (!SegmentPreallocator.hasSpace(
+            long plainBytes = Math.min(source.physicalFile().size(), attempt.dataEnd);
+            if (!SegmentPreallocator.hasDiskSpace(
                     device, plainBytes + SegmentPreallocator.STEP_BYTES)) {
                 throw new IOException("the disk lacks space for a copy of the segment");
             }
@@ -258,12 +262,12 @@ public final class SegmentCompressor {
                             output.write(frames.frame().contents(), frames.frame().fileOffset());
                         }
                         if (frames.fileOffset() != attempt.dataEnd) {
-                            throw search.problemAt(frames.fileOffset());
+                            throw search.corruptionErrorAt(frames.fileOffset());
                         }
                     };
             CompressedSegmentWriter writer = new CompressedSegmentWriter(segment.checksumSeed());
-            writer.survey(contents);
-            device.requireLock();
+            writer.sampleContents(contents);
+            device.requireLockHeld();
             device.delete(path);
             try (DeviceFile file = device.create(path)) {
                 long length =
@@ -275,7 +279,7 @@ public final class SegmentCompressor {
     }
 
     private static ValidFrameFinder paced(Attempt attempt, DeviceFile file) {
-        return SegmentReadThrottle.search(
+        return SegmentReadThrottle.newFrameFinder(
                 attempt.segment, file, () -> attempt.pace == WritePace.PROMPT);
     }
 
@@ -284,7 +288,7 @@ public final class SegmentCompressor {
         SegmentId segment = attempt.segment;
         try (ValidFrameFinder decoded = paced(attempt, device.openForReading(path));
                 ValidFrameFinder original =
-                        SegmentReadThrottle.search(
+                        SegmentReadThrottle.newFrameFinder(
                                 segment, device.openForReading(segment.dataFile()), () -> true)) {
             FrameWalk actual = FrameWalk.upTo(decoded, attempt.dataEnd);
             FrameWalk expected = FrameWalk.upTo(original, attempt.dataEnd);
@@ -310,7 +314,7 @@ public final class SegmentCompressor {
     }
 
     private void rename(String path, SegmentId segment) throws IOException {
-        device.requireLock();
+        device.requireLockHeld();
         // The last user of the old file frees its blocks, which is too slow for a reading thread.
         try (DeviceFile _ = device.openForReading(segment.dataFile())) {
             try {

@@ -34,7 +34,7 @@ final class TombstoneCompletionChecker implements AutoCloseable {
     private final int bucketId;
     private final BucketFiles files;
     private final BucketIndex index;
-    private final IntFunction<@Nullable String> damage;
+    private final IntFunction<@Nullable String> corruption;
     private final FrameCursor cursor;
 
     /** The segments whose current files are known to be durable, and to have no older copy. */
@@ -46,17 +46,17 @@ final class TombstoneCompletionChecker implements AutoCloseable {
     /** The result of {@link #isCompactionUnfinished}; null until the first proof. */
     private @Nullable Boolean isUnfinished;
 
-    /** Creates a prover; {@code damage} returns why a partition is offline, or null. */
+    /** Creates a prover; {@code corruption} returns why a partition is offline, or null. */
     TombstoneCompletionChecker(
             int bucketId,
             BucketFiles files,
             BucketIndex index,
             BucketReader reader,
-            IntFunction<@Nullable String> damage) {
+            IntFunction<@Nullable String> corruption) {
         this.bucketId = bucketId;
         this.files = files;
         this.index = index;
-        this.damage = damage;
+        this.corruption = corruption;
         this.cursor = reader.cursor();
     }
 
@@ -69,12 +69,12 @@ final class TombstoneCompletionChecker implements AutoCloseable {
             if (isCompactionUnfinished()) {
                 return false;
             }
-            for (Tombstone part : tombstone.byStream()) {
+            for (Tombstone part : tombstone.splitByStream()) {
                 if (!isAppliedToStream(part)) {
                     return false;
                 }
             }
-            return damage.apply(tombstone.partitionId()) == null;
+            return corruption.apply(tombstone.partitionId()) == null;
         } catch (IOException _) {
             return false; // compaction will report the error
         }
@@ -117,7 +117,7 @@ final class TombstoneCompletionChecker implements AutoCloseable {
 
     private boolean isRemoved(Tombstone part, long version, long location) throws IOException {
         FrameReader frame = cursor.moveToHeader(location);
-        if (frame == null || frame.kind().isHole()) {
+        if (frame == null || frame.kind().isGapMarker()) {
             return true;
         }
         if (!cursor.moveToVersion(part.streamId(), version, /* isBackwards= */ true)) {
@@ -144,9 +144,9 @@ final class TombstoneCompletionChecker implements AutoCloseable {
     /** A crash may have interrupted the compaction of a segment right after its rename. */
     private boolean isSettled(int segment) throws IOException {
         if (!settled.get(segment) && !unsettled.get(segment)) {
-            SegmentId id = files.segment(bucketId, segment);
+            SegmentId id = files.segmentId(bucketId, segment);
             files.device().syncDirectory(id.directory());
-            boolean hasNote = !ArchiveIntentLog.of(files.device(), id).isEmpty();
+            boolean hasNote = !ArchiveIntentLog.pendingFilesOf(files.device(), id).isEmpty();
             (hasNote ? unsettled : settled).set(segment);
         }
         return settled.get(segment);

@@ -93,7 +93,7 @@ final class TombstoneFile implements AutoCloseable {
             remember(expiry.prefix(), prefixes);
             addToIndex(KeyKind.PREFIX, prefix, tombstone, address);
         }
-        for (Tombstone part : tombstone.byStream()) {
+        for (Tombstone part : tombstone.splitByStream()) {
             KeyKind kind = part.expiry() == null ? KeyKind.ERASED_STREAM : KeyKind.TRIMMED_STREAM;
             addToIndex(kind, part.streamId().utf8(), part, address);
             if (kind == KeyKind.TRIMMED_STREAM) {

@@ -63,7 +63,7 @@ final class TombstoneLoader {
                     reader.scanStream(
                             partitionId,
                             Tombstone.STREAM,
-                            Tombstone.keyOf(partitionId),
+                            Tombstone.partitionKeyOf(partitionId),
                             new ScanRange(next, Long.MAX_VALUE, /* isBackwards= */ false),
                             /* count= */ Long.MAX_VALUE,
                             /* watermark= */ Long.MAX_VALUE,
@@ -97,6 +97,6 @@ final class TombstoneLoader {
 
     /** An erasure stays pending on a replica until no obsolete entry can reveal its events. */
     private boolean mayBeProven(Tombstone tombstone) {
-        return tombstone.expiry() != null || !files.features().has(FormatFeatures.REPLICAS);
+        return tombstone.expiry() != null || !files.features().isEnabled(FormatFeatures.REPLICAS);
     }
 }

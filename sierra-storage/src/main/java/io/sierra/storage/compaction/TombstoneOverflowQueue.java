@@ -217,7 +217,7 @@ public final class TombstoneOverflowQueue implements TombstoneSet.Overflow, Auto
     void forEachQueuedAbout(StreamId stream, Consumer<Tombstone> visitor) {
         Predicate<PendingTombstone> visit =
                 pending -> {
-                    if (pending.tombstone().isAbout(stream)) {
+                    if (pending.tombstone().mayCoverStream(stream)) {
                         visitor.accept(pending.tombstone());
                     }
                     return false;
@@ -236,17 +236,17 @@ public final class TombstoneOverflowQueue implements TombstoneSet.Overflow, Auto
     }
 
     @Override
-    public boolean hasExpiries() {
+    public boolean hasExpiryTombstones() {
         return hasExpiries;
     }
 
     @Override
-    public boolean erases(FrameReader event) {
+    public boolean isErased(FrameReader event) {
         return covers(event, /* isExpiry= */ false, /* watermark= */ Long.MAX_VALUE);
     }
 
     @Override
-    public boolean expires(FrameReader event, long watermark) {
+    public boolean isExpired(FrameReader event, long watermark) {
         return covers(event, /* isExpiry= */ true, watermark);
     }
 
@@ -267,10 +267,10 @@ public final class TombstoneOverflowQueue implements TombstoneSet.Overflow, Auto
     }
 
     @Override
-    public boolean mayExpire(StreamId stream, int partitionId) {
+    public boolean mayHaveExpiredEvents(StreamId stream, int partitionId) {
         Query query = new Query(partitionId, stream, Range.ALL, /* isExpiry= */ true);
-        return anyFile(
-                file -> file.anyMatch(query, pending -> pending.tombstone().isAbout(stream)));
+        return anyFile(file ->
+                file.anyMatch(query, pending -> pending.tombstone().mayCoverStream(stream)));
     }
 
     @Override

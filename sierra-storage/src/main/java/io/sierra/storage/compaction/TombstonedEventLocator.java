@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 /** Uses the indexes to locate the events that tombstones cover, for compaction. */
 public final class TombstonedEventLocator {
     private final BucketIndex index;
-    private final IntFunction<@Nullable String> damage;
+    private final IntFunction<@Nullable String> corruption;
 
-    /** Creates a lookup; {@code damage} returns why a partition is offline, or null. */
-    public TombstonedEventLocator(BucketIndex index, IntFunction<@Nullable String> damage) {
+    /** Creates a lookup; {@code corruption} returns why a partition is offline, or null. */
+    public TombstonedEventLocator(BucketIndex index, IntFunction<@Nullable String> corruption) {
         this.index = index;
-        this.damage = damage;
+        this.corruption = corruption;
     }
 
     /** Adds the numbers of the segments that may hold events covered by the tombstone. */
@@ -32,13 +32,13 @@ public final class TombstonedEventLocator {
             int first = Math.max(0, segmentOf(tombstone.partitionId(), tombstone.firstSequence()));
             IntStream.rangeClosed(first, last).forEach(segments::add);
         }
-        for (Tombstone part : tombstone.byStream()) {
+        for (Tombstone part : tombstone.splitByStream()) {
             StreamKey key = StreamKey.of(part.streamId(), part.partitionId());
             FoundEvent found = new FoundEvent();
             long wanted = part.lastVersion();
             while (wanted >= part.firstVersion()) {
                 long version = index.lastStreamVersionUpTo(key.high(), key.low(), wanted, found);
-                String loss = version < wanted ? damage.apply(part.partitionId()) : null;
+                String loss = version < wanted ? corruption.apply(part.partitionId()) : null;
                 if (loss != null) {
                     blockedFinder.onMissing(tombstone, wanted, loss);
                 }
@@ -46,7 +46,7 @@ public final class TombstonedEventLocator {
                     break;
                 }
                 segments.add(FrameLocation.segmentNumber(found.location()));
-                wanted = found.firstInSegment() - 1;
+                wanted = found.firstNumberInSegment() - 1;
             }
         }
     }
@@ -60,12 +60,12 @@ public final class TombstonedEventLocator {
     }
 
     /** Returns true unless a later version of the stream is durably stored. */
-    public boolean isLastVersion(long keyHigh, long keyLow, long version) throws IOException {
+    public boolean isLastStreamVersion(long keyHigh, long keyLow, long version) throws IOException {
         FoundEvent found = new FoundEvent();
         long later = index.lastStreamVersionUpTo(keyHigh, keyLow, version + 1, found);
         if (later <= version) {
             later = index.lastStreamVersionUpTo(keyHigh, keyLow, Long.MAX_VALUE, found);
         }
-        return later <= version || !found.isSealed();
+        return later <= version || !found.isInFlushedIndex();
     }
 }

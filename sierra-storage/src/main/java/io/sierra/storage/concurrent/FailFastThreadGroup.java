@@ -17,17 +17,17 @@ public final class FailFastThreadGroup {
             threads.add(
                     Thread.ofPlatform()
                             .name(name + "-" + threads.size())
-                            .uncaughtExceptionHandler(FailFastThreadGroup::onBug)
+                            .uncaughtExceptionHandler(FailFastThreadGroup::logAndHalt)
                             .start(owner));
         }
     }
 
-    private static void onBug(Thread thread, Throwable bug) {
-        onBug(bug);
+    private static void logAndHalt(Thread thread, Throwable bug) {
+        logAndHalt(bug);
     }
 
     /** Logs an unexpected error on a state-owning thread and halts the process. */
-    public static void onBug(Throwable bug) {
+    public static void logAndHalt(Throwable bug) {
         try {
             LOG.error(
                     "{} hit a fatal internal error; the process is exiting",

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 public final class ThreadOwner {
     @Published private volatile @Nullable Thread thread;
 
-    /** Returns true on the owning thread, which is the first caller after {@link #handOver}. */
+    /**
+     * Returns true on the owning thread, which is the first caller after {@link #releaseOwnership}.
+     */
     public boolean isCurrentThread() {
         Thread current = Thread.currentThread();
         if (thread == null) {
@@ -19,7 +21,7 @@ public final class ThreadOwner {
     }
 
     /** Transfers ownership to the next thread that calls {@link #isCurrentThread}. */
-    public void handOver() {
+    public void releaseOwnership() {
         thread = null;
     }
 }

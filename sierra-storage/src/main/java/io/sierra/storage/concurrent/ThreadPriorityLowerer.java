@@ -22,7 +22,7 @@ public final class ThreadPriorityLowerer {
 
     /** Renices the calling thread, unless native access is disabled and would log a warning. */
     @SuppressWarnings("restricted")
-    public static void takeForThisThread() {
+    public static void lowerCurrentThread() {
         if (!System.getProperty("os.name", "").equals("Linux")
                 || !ThreadPriorityLowerer.class.getModule().isNativeAccessEnabled()) {
             return;

@@ -30,14 +30,14 @@ public final class TimeSlice {
         return new TimeSlice(() -> 0);
     }
 
-    /** Begins a new slice, whose time runs from the next call of {@link #allowsNext}. */
-    public void renew() {
+    /** Begins a new slice, whose time runs from the next call of {@link #hasTimeLeft}. */
+    public void restart() {
         isRunning = false;
         isUsedUp = false;
     }
 
     /** Returns true if another request may begin. Reads the clock. */
-    public boolean allowsNext() {
+    public boolean hasTimeLeft() {
         long nowNanos = nanoTime.getAsLong();
         if (!isRunning) {
             isRunning = true;
@@ -47,8 +47,8 @@ public final class TimeSlice {
         return !isUsedUp;
     }
 
-    /** Returns true if {@link #allowsNext} has returned false in this slice. */
-    public boolean isUsedUp() {
+    /** Returns true if {@link #hasTimeLeft} has returned false in this slice. */
+    public boolean isExhausted() {
         return isUsedUp;
     }
 }

@@ -56,7 +56,7 @@ public final class DeadlineClock {
         Peers NONE = List::of;
 
         /** Returns how far each node is ahead, or null if there are nodes but no measurements. */
-        @Nullable List<Long> aheadMillis();
+        @Nullable List<Long> clockOffsetsMillis();
     }
 
     /** What the other nodes' clocks say about this node's clock. */
@@ -105,7 +105,7 @@ public final class DeadlineClock {
         lastOffset = offset;
         long earliestWall = lastMonotonic + offset - TOLERANCE_MILLIS / 10;
         lastMonotonic = monotonic;
-        List<Long> ahead = peers.aheadMillis();
+        List<Long> ahead = peers.clockOffsetsMillis();
         if (ahead == null || (!ahead.isEmpty() && monotonic < settledAt)) {
             return new Reading(wall, /* safeMillis= */ -1, Verdict.UNKNOWN);
         }
@@ -150,7 +150,7 @@ public final class DeadlineClock {
      */
     OptionalLong correctionMillis(long durationMillis) {
         List<Long> clocks =
-                new ArrayList<>(Objects.requireNonNullElse(peers.aheadMillis(), List.of()));
+                new ArrayList<>(Objects.requireNonNullElse(peers.clockOffsetsMillis(), List.of()));
         clocks.add(0L);
         Collections.sort(clocks);
         long median = clocks.get(clocks.size() / 2);

@@ -19,7 +19,7 @@ public record DeadlineOptions(
     public static final DeadlineOptions DEFAULT =
             new DeadlineOptions(
                     /* isEnabled= */ true,
-                    Share.DEADLINES.bytes(),
+                    Share.DEADLINES.limitBytes(),
                     InstantSource.system(),
                     () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
 

@@ -52,7 +52,7 @@ public final class DeadlineScheduler {
         long nextSequence(int partitionId);
 
         /** Returns true if an uncommitted tombstone of the partition erases records. */
-        boolean isErasingRecords(int partitionId);
+        boolean hasUncommittedDeadlineErasure(int partitionId);
     }
 
     private List<PartitionDeadlines> partitions = List.of();
@@ -127,7 +127,7 @@ public final class DeadlineScheduler {
     }
 
     /** Discards the table of a partition whose log was removed. */
-    public void forget(int partitionId) {
+    public void removePartition(int partitionId) {
         if (clock != null) {
             partition(partitionId).forget();
         }
@@ -148,7 +148,7 @@ public final class DeadlineScheduler {
     }
 
     /** Returns a time before which the stream has no committed deadline. Requires a start. */
-    public long notDueBefore(int partitionId, StreamId stream) {
+    public long earliestDueMillis(int partitionId, StreamId stream) {
         DeadlineTable table = partition(partitionId).table;
         if (table == null || table.unreadable != null) {
             return 0;
@@ -163,12 +163,12 @@ public final class DeadlineScheduler {
     }
 
     /** Reads the clock before a deadline is set, so that an earlier jump does not delay it. */
-    public DeadlineClock.Verdict beforeSet(boolean isDuration) {
+    public DeadlineClock.Verdict checkClockBeforeScheduling(boolean isDuration) {
         return clock == null ? DeadlineClock.Verdict.ALONE : clock.read(isDuration).verdict();
     }
 
     /** See {@link DeadlineClock#correctionMillis}. Requires a start. */
-    public OptionalLong correctionMillis(long durationMillis) {
+    public OptionalLong clockCorrectionMillis(long durationMillis) {
         return Objects.requireNonNull(clock).correctionMillis(durationMillis);
     }
 
@@ -179,7 +179,7 @@ public final class DeadlineScheduler {
 
     /** Returns true if a deadline is due. Requires a start. */
     public boolean isDue(int partitionId, PendingDeadline deadline, Reading now) {
-        if (deadline.setMillis() < restoreState.get().holdsDeadlinesBeforeMillis()) {
+        if (deadline.setMillis() < restoreState.get().deadlinePauseCutoffMillis()) {
             return false;
         }
         long due = Objects.requireNonNull(clock).safeDueMillis(deadline);
@@ -198,21 +198,21 @@ public final class DeadlineScheduler {
     }
 
     /** Returns the time until a round is due even without appends; 0 or less if that is now. */
-    public long nanosUntilRound(long nowNanos) {
+    public long nanosUntilNextRound(long nowNanos) {
         return clock == null
                 ? Long.MAX_VALUE
                 : lastRoundNanos + TimeUnit.MILLISECONDS.toNanos(delayMillis) - nowNanos;
     }
 
     /**
-     * Returns true if {@link #runRound} should run now. While deadlines keep falling due, small
-     * rounds join the batches of clients, which then need not wait for an additional sync.
+     * Returns true if {@link #fireDueDeadlines} should run now. While deadlines keep falling due,
+     * small rounds join the batches of clients, which then need not wait for an additional sync.
      */
     public boolean isRoundDue(long nowNanos, boolean hasAppends) {
         if (hasAppends) {
             lastAppendNanos = nowNanos;
         }
-        return nanosUntilRound(nowNanos) <= 0
+        return nanosUntilNextRound(nowNanos) <= 0
                 || (hasAppends && isFiring && millisSince(lastRoundNanos, nowNanos) >= 1);
     }
 
@@ -221,8 +221,8 @@ public final class DeadlineScheduler {
     }
 
     /** Fires a batch of due deadlines. Returns true if events may be waiting to be committed. */
-    public boolean runRound(long nowNanos, TimeSlice slice, Leadership log) {
-        slice.renew();
+    public boolean fireDueDeadlines(long nowNanos, TimeSlice slice, Leadership log) {
+        slice.restart();
         boolean hasClients = millisSince(lastAppendNanos, nowNanos) < ROUND_MILLIS;
         long paced = TimeUnit.NANOSECONDS.toMillis(PACED_PER_MILLI * (nowNanos - lastRoundNanos));
         budget = hasClients ? Math.clamp(paced, 1, BUCKET_BATCH) : BUCKET_BATCH;
@@ -239,7 +239,7 @@ public final class DeadlineScheduler {
         firstPartition = (firstPartition + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {
             PartitionDeadlines partition = partitions.get((firstPartition + i) % partitions.size());
-            partition.onHold(restoreState.get().holdsDeadlinesBeforeMillis());
+            partition.onHold(restoreState.get().deadlinePauseCutoffMillis());
             partition.maintain(nowNanos, log);
             DeadlineTable table = partition.table;
             if (table == null) {
@@ -300,14 +300,14 @@ public final class DeadlineScheduler {
             Reading now,
             TimeSlice slice) {
         int limit = Math.min(budget, PARTITION_BATCH);
-        if (partition.batch.isEmpty() && limit > 0 && slice.allowsNext()) {
+        if (partition.batch.isEmpty() && limit > 0 && slice.hasTimeLeft()) {
             for (DeadlineTable.Entry entry :
                     table.due(now.safeMillis(), limit, partition.failedRounds)) {
                 budget--;
                 if (log.fire(partition.id, entry.sequence(), now)) {
                     partition.batch.add(entry);
                 }
-                if (!slice.allowsNext()) {
+                if (!slice.hasTimeLeft()) {
                     break;
                 }
             }

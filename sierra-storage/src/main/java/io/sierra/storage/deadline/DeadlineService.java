@@ -55,7 +55,7 @@ public final class DeadlineService implements AutoCloseable {
                             clock,
                             options.isEnabled(),
                             restoreState,
-                            readCache::displace);
+                            readCache::adjustReservedBytes);
         }
     }
 

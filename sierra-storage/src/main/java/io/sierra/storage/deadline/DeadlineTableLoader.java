@@ -189,7 +189,7 @@ final class DeadlineTableLoader {
             byte[] payload = payloadOf(event);
             Tombstone tombstone =
                     event.partitionKeyMostSignificantBits()
-                                    == Tombstone.keyOf(0).mostSignificantBits()
+                                    == Tombstone.partitionKeyOf(0).mostSignificantBits()
                             ? Tombstone.parse(partitionId, event.streamVersion(), 0, 0, payload)
                             : null;
             if (tombstone != null && Deadline.isRecordStream(tombstone.streamId())) {
@@ -240,7 +240,7 @@ final class DeadlineTableLoader {
             ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
             header.putInt(FORMAT_VERSION).putInt(checksumOf(table));
             header.putLong(transactionBefore(partitionId, end));
-            device.requireLock();
+            device.requireLockHeld();
             if (!device.exists(SegmentId.bucketDirectory(partitioning.bucketOf(partitionId)))) {
                 return; // the data directory was deleted or unmounted
             }
@@ -257,7 +257,7 @@ final class DeadlineTableLoader {
 
     /** Returns a part of the id of the transaction that ends at a sequence; 0 if there is none. */
     private long transactionBefore(int partitionId, long end) throws IOException {
-        return FirstEventReader.inPartition(
+        return FirstEventReader.readFromPartition(
                         reader,
                         partitionId,
                         ScanRange.ascending(end - 1, end - 1),

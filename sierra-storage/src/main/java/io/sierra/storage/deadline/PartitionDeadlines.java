@@ -130,7 +130,7 @@ final class PartitionDeadlines {
             }
         } else if (load == null && loader.watermark(id) == 0) {
             table = loader.emptyTable(heldBeforeMillis);
-        } else if (load == null && log.isErasingRecords(id)) {
+        } else if (load == null && log.hasUncommittedDeadlineErasure(id)) {
             // Startup hides these records, but they reappear if a leader replaces the tombstone.
             nextAttemptNanos = nowNanos;
         } else if (load == null && nowNanos - nextAttemptNanos >= 0) {

@@ -91,13 +91,13 @@ public record PendingDeadline(
             EventReader reader, StreamId records, PartitionKey key, long watermark)
             throws IOException {
         PendingDeadline last =
-                FirstEventReader.inStream(
+                FirstEventReader.readFromStream(
                                 reader, records, key, BACKWARDS, watermark, PendingDeadline::of)
                         .orElse(null);
         return last != null
                         && reader.streamVersion(last.streamId, key, watermark)
                                 == last.streamVersion()
-                        && reader.generationStart(last.streamId, key, watermark)
+                        && reader.generationStartVersion(last.streamId, key, watermark)
                                 <= last.storedVersion
                 ? last
                 : null;
@@ -151,7 +151,7 @@ public record PendingDeadline(
             if (!page.hasMore()) {
                 return;
             }
-            range = range.after(page.goesOnAfter().orElseThrow().utf8());
+            range = range.after(page.resumeAfter().orElseThrow().utf8());
         }
     }
 

@@ -61,7 +61,7 @@ final class ArchiveSpaceReclaimer implements DiskSpaceGate.Reclaimer {
         return isWorking()
                 && (isPassNeeded()
                         || buckets.get().stream()
-                                .anyMatch(bucket -> bucket.archive().hasPending()));
+                                .anyMatch(bucket -> bucket.archiver().hasPendingMoves()));
     }
 
     @Override
@@ -86,20 +86,20 @@ final class ArchiveSpaceReclaimer implements DiskSpaceGate.Reclaimer {
     }
 
     @Override
-    public boolean awaitsCompaction() {
+    public boolean isWaitingForCompaction() {
         return last.awaitsCompaction && isWorking();
     }
 
     @Override
-    public boolean cannotArchive() {
+    public boolean isArchivingBlocked() {
         return !isWorking();
     }
 
     boolean hasPendingPastGrace() {
-        return buckets.get().stream().anyMatch(bucket -> bucket.archive().hasPendingPastGrace());
+        return buckets.get().stream().anyMatch(bucket -> bucket.archiver().hasDueMoves());
     }
 
     private boolean isPassNeeded() {
-        return last.exhaustedAtSegments != gate.segments();
+        return last.exhaustedAtSegments != gate.segmentCount();
     }
 }

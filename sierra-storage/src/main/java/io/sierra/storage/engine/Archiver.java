@@ -85,8 +85,8 @@ public final class Archiver implements AutoCloseable {
     private boolean wasUnavailable;
 
     /**
-     * The result of {@link RestoreDrillArchiveGuard#objection}; null until the first segment is
-     * due.
+     * The result of {@link RestoreDrillArchiveGuard#rejectionReason}; null until the first segment
+     * is due.
      */
     private @Nullable String objection;
 
@@ -105,7 +105,7 @@ public final class Archiver implements AutoCloseable {
     private record Candidate(
             BucketStore bucket, SegmentId segment, SegmentEnd end, long agedFromMillis) {
         boolean isPending() {
-            return bucket.archive().isPending(segment.segmentNumber());
+            return bucket.archiver().hasPendingMove(segment.segmentNumber());
         }
     }
 
@@ -114,7 +114,7 @@ public final class Archiver implements AutoCloseable {
     }
 
     /**
-     * Creates an archiver that is idle until {@link #start} or {@link #moveWhatIsDue}.
+     * Creates an archiver that is idle until {@link #start} or {@link #archiveDueSegments}.
      *
      * @param device the store's device
      * @param timing how long a local file is kept after its copy has been verified
@@ -136,9 +136,9 @@ public final class Archiver implements AutoCloseable {
                         Objects.requireNonNullElse(options.directory(), ""), 0, 0, 0, 0, 0, "");
         this.reclaimer =
                 new ArchiveSpaceReclaimer(
-                        store.bulkWrites(), this::openBuckets, this::isStalled, task::wake);
+                        store.diskSpaceGate(), this::openBuckets, this::isStalled, task::wake);
         if (options.directory() != null) {
-            store.bulkWrites().add(reclaimer);
+            store.diskSpaceGate().add(reclaimer);
         }
     }
 
@@ -150,7 +150,7 @@ public final class Archiver implements AutoCloseable {
     /** Returns the last pass's status, or a failure if cold storage hangs. Never blocks. */
     public ArchiveStatus status() {
         return isStalled()
-                ? status.with(
+                ? status.withProblem(
                         "cold storage has not responded for at least %d seconds: check its mount"
                                 .formatted(ColdStorageStallDetector.TIMEOUT.toSeconds()))
                 : status;
@@ -158,11 +158,12 @@ public final class Archiver implements AutoCloseable {
 
     private boolean isStalled() {
         return stalls.isStalled()
-                || openBuckets().stream().anyMatch(bucket -> bucket.archive().stalls().isStalled());
+                || openBuckets().stream()
+                        .anyMatch(bucket -> bucket.archiver().stallDetector().isStalled());
     }
 
     private void runStep() {
-        moveWhatIsDue();
+        archiveDueSegments();
         var _ = task.sleep(MIN_PASS_INTERVAL);
     }
 
@@ -170,7 +171,7 @@ public final class Archiver implements AutoCloseable {
      * Copies segments until none is due or an error occurs, which {@link #status} reports. Replaces
      * local files by links once their grace period is over. Not thread-safe.
      */
-    public void moveWhatIsDue() {
+    public void archiveDueSegments() {
         do {
             runPass();
         } while (hasBacklog && !task.isStopped());
@@ -202,7 +203,7 @@ public final class Archiver implements AutoCloseable {
         if (task.isStopped()) {
             return;
         }
-        status = status.with(problem);
+        status = status.withProblem(problem);
         if (before.isEmpty() && !problem.isEmpty()) {
             LOG.warn("cold storage: {}", problem);
         } else if (!before.isEmpty() && problem.isEmpty()) {
@@ -222,7 +223,7 @@ public final class Archiver implements AutoCloseable {
     }
 
     private boolean isReopened(BucketStore bucket) {
-        return store.buckets().get(bucket.bucketId()).isSwappedSince(new Bucket.Open(bucket));
+        return store.buckets().get(bucket.bucketId()).wasReopenedSince(new Bucket.Open(bucket));
     }
 
     private List<BucketStore> openBuckets() {
@@ -242,8 +243,8 @@ public final class Archiver implements AutoCloseable {
         }
         // Check last, so that a store that fails these checks still frees its disk space.
         for (BucketStore bucket : buckets) {
-            watch(bucket.archive()::requireOwner);
-            watch(bucket.archive()::restrictAccess);
+            watch(bucket.archiver()::requireOwnership);
+            watch(bucket.archiver()::restrictAccess);
         }
         probeNext(buckets);
     }
@@ -251,7 +252,7 @@ public final class Archiver implements AutoCloseable {
     private void moveAll(List<BucketStore> buckets) throws IOException {
         boolean isEnabled = options.directory() != null;
         for (BucketStore bucket : buckets) {
-            bucket.archive().configure(isEnabled ? this::openArchive : null, timing);
+            bucket.archiver().configure(isEnabled ? this::openArchive : null, timing);
         }
         updateCounts(buckets);
         bindOwner(buckets);
@@ -262,25 +263,25 @@ public final class Archiver implements AutoCloseable {
             reclaimer.onPassNeeded();
         }
         for (BucketStore bucket : buckets) {
-            bucket.archive().settle(task::isStopped);
+            bucket.archiver().completeDueMoves(task::isStopped);
         }
         if (archivedSegments(buckets) != status.archivedSegments()) {
             updateCounts(buckets);
         }
         List<Candidate> due = isEnabled ? findDue(buckets) : List.of();
-        status = status.withDue(due.size());
+        status = status.withDueSegments(due.size());
         moveSome(due);
     }
 
     /** Runs before the moves, which may fail for a long time. Later checks report any failure. */
     private void bindOwner(List<BucketStore> buckets) {
         try {
-            ArchiveOwnershipTransferMarker.onStart(device);
-            if (!ArchiveOwnershipTransferMarker.mayClaim(device)) {
+            ArchiveOwnershipTransferMarker.recordFirstStartup(device);
+            if (!ArchiveOwnershipTransferMarker.mayClaimOwnership(device)) {
                 return;
             }
             for (BucketStore bucket : buckets) {
-                watch(bucket.archive()::bindOwner);
+                watch(bucket.archiver()::claimOwnership);
             }
         } catch (IOException e) {
             LOG.debug("cannot bind the cold files to this data directory", e);
@@ -289,20 +290,21 @@ public final class Archiver implements AutoCloseable {
 
     /** Returns the segments that are old enough, and as many more as a short disk must give up. */
     private List<Candidate> findDue(List<BucketStore> buckets) throws IOException {
-        long segments = store.bulkWrites().segments();
+        long segments = store.diskSpaceGate().segmentCount();
         boolean awaitsIndex = false;
         boolean awaitsCompaction = false;
         List<Candidate> candidates = new ArrayList<>();
         for (BucketStore bucket : buckets) {
             awaitsIndex |=
-                    bucket.failure() == null && bucket.finishedSegments() < bucket.segments() - 1;
+                    bucket.failure() == null
+                            && bucket.fullyIndexedSegmentCount() < bucket.segmentCount() - 1;
             boolean hasExcluded = addCandidates(bucket, candidates);
             awaitsCompaction |=
                     hasExcluded && bucket.eraseStatus(/* streamId= */ null).problem() == null;
         }
         candidates.sort(Comparator.comparingLong(Candidate::agedFromMillis));
         long latestMillis = clock.millis() - options.after().toMillis();
-        long wantedBytes = store.bulkWrites().bytesToArchive();
+        long wantedBytes = store.diskSpaceGate().bytesToArchive();
         long dueBytes = 0;
         List<Candidate> due = new ArrayList<>();
         for (Candidate next : candidates) {
@@ -338,24 +340,26 @@ public final class Archiver implements AutoCloseable {
     /** Reads from one file in cold storage: the marker does not prove that the files exist. */
     private void probeNext(List<BucketStore> buckets) throws IOException {
         List<BucketStore> linked =
-                buckets.stream().filter(bucket -> bucket.archive().segments() > 0).toList();
+                buckets.stream()
+                        .filter(bucket -> bucket.archiver().archivedSegmentCount() > 0)
+                        .toList();
         if (!linked.isEmpty()) {
-            watch(linked.get(Math.floorMod(probes, linked.size())).archive()::probeNext);
+            watch(linked.get(Math.floorMod(probes, linked.size())).archiver()::probeNextFile);
             probes++;
         }
     }
 
     private void watch(ArchiveCall call) throws IOException {
-        stalls.begin();
+        stalls.startWatchingThread();
         try {
             call.run();
         } finally {
-            stalls.end();
+            stalls.stopWatchingThread();
         }
     }
 
     private static int archivedSegments(List<BucketStore> buckets) {
-        return buckets.stream().mapToInt(bucket -> bucket.archive().segments()).sum();
+        return buckets.stream().mapToInt(bucket -> bucket.archiver().archivedSegmentCount()).sum();
     }
 
     private Device openArchive() throws IOException {
@@ -368,7 +372,7 @@ public final class Archiver implements AutoCloseable {
         var _ = openArchive();
         wasUnavailable = false;
         if (hasRecovered) {
-            buckets.forEach(bucket -> bucket.archive().forgetFiles());
+            buckets.forEach(bucket -> bucket.archiver().invalidateOpenFiles());
         }
     }
 
@@ -382,12 +386,12 @@ public final class Archiver implements AutoCloseable {
         int local = 0;
         long localBytes = 0;
         for (BucketStore bucket : buckets) {
-            archivedBytes += bucket.archive().lengthBytes();
+            archivedBytes += bucket.archiver().archivedBytes();
             int segments = bucket.status().segments();
             for (int number = 0; number < segments; number++) {
-                if (!bucket.archive().has(number)) {
+                if (!bucket.archiver().isArchived(number)) {
                     local++;
-                    localBytes += lengthOf(bucket.archive().segment(number));
+                    localBytes += lengthOf(bucket.archiver().segmentId(number));
                 }
             }
         }
@@ -404,7 +408,7 @@ public final class Archiver implements AutoCloseable {
 
     private long lengthOf(SegmentId segment) throws IOException {
         try (DeviceFile file = device.openForReading(segment.dataFile())) {
-            return file.stored().size();
+            return file.physicalFile().size();
         } catch (NoSuchFileException _) {
             return 0; // the affected partitions report the missing file
         }
@@ -420,10 +424,10 @@ public final class Archiver implements AutoCloseable {
                                 .partitionOf(SystemStreams.USERS.defaultPartitionKey()));
         long tombstoneMillis = bucket.oldestTombstoneMillis();
         boolean hasExcluded = false;
-        int finished = bucket.finishedSegments();
+        int finished = bucket.fullyIndexedSegmentCount();
         for (int number = 0; number < finished; number++) {
-            SegmentId segment = bucket.archive().segment(number);
-            if (bucket.archive().has(number)) {
+            SegmentId segment = bucket.archiver().segmentId(number);
+            if (bucket.archiver().isArchived(number)) {
                 ends.remove(segment);
                 continue;
             }
@@ -452,8 +456,8 @@ public final class Archiver implements AutoCloseable {
      */
     private static long agedFromMillis(BucketStore bucket, int segmentNumber, SegmentEnd end) {
         return bucket.reader()
-                .times()
-                .of(segmentNumber)
+                .segmentTimeRanges()
+                .get(segmentNumber)
                 .filter(times -> times.firstNanos() <= times.lastNanos())
                 .map(SegmentTimeRanges.Range::lastNanos)
                 .filter(SubMillisecondTimestamp::isAssigned)
@@ -474,7 +478,7 @@ public final class Archiver implements AutoCloseable {
     private SegmentEnd endOf(SegmentId segment) throws IOException {
         SegmentEnd end = ends.get(segment);
         if (end == null) {
-            stalls.begin(); // the next segment may be in cold storage
+            stalls.startWatchingThread(); // the next segment may be in cold storage
             try (DeviceFile file = device.openForReading(segment.next().dataFile())) {
                 SegmentHeader next = SegmentHeader.read(file, segment.next());
                 end =
@@ -483,7 +487,7 @@ public final class Archiver implements AutoCloseable {
                                 TimeUnit.NANOSECONDS.toMillis(next.createdAtNanos()),
                                 next.previousDataEnd());
             } finally {
-                stalls.end();
+                stalls.stopWatchingThread();
             }
             ends.put(segment, end);
         }
@@ -514,26 +518,26 @@ public final class Archiver implements AutoCloseable {
         }
         if (!found.isEmpty()) {
             corruptions.put(due.segment, found.getFirst());
-            status = status.withDue(status.dueSegments() - 1);
+            status = status.withDueSegments(status.dueSegments() - 1);
             return;
         }
-        due.bucket.archive().move(due.segment.segmentNumber(), task::isStopped);
-        if (due.bucket.archive().has(due.segment.segmentNumber())) {
+        due.bucket.archiver().startMove(due.segment.segmentNumber(), task::isStopped);
+        if (due.bucket.archiver().isArchived(due.segment.segmentNumber())) {
             status = status.afterMove(localBytes, lengthBytes);
         }
     }
 
     private void requireNoDrill() throws IOException {
         // Not cached, because another member can set or clear this mark.
-        if (RestoreDrillArchiveGuard.isMarkedForCluster(device)) {
-            throw new IOException(RestoreDrillArchiveGuard.objectionOfMark(device));
+        if (RestoreDrillArchiveGuard.hasClusterDrillMarker(device)) {
+            throw new IOException(RestoreDrillArchiveGuard.rejectionReasonForMarkedStore(device));
         }
         if (objection == null) {
             objection =
                     status.archivedSegments() > 0
                             ? ""
-                            : RestoreDrillArchiveGuard.objection(
-                                    device, store.meta().storeId(), openArchive());
+                            : RestoreDrillArchiveGuard.rejectionReason(
+                                    device, store.metadata().storeId(), openArchive());
         }
         if (!objection.isEmpty()) {
             throw new IOException(objection);
@@ -557,7 +561,7 @@ public final class Archiver implements AutoCloseable {
     /** Aborts the move in progress and stops the thread. Call before closing the store. */
     @Override
     public void close() {
-        store.bulkWrites().remove(reclaimer);
+        store.diskSpaceGate().remove(reclaimer);
         if (!task.stop()) {
             LOG.warn(
                     "cold storage is not responding; moving segments will resume at the next"

@@ -17,10 +17,10 @@ import java.util.concurrent.Executors;
 public interface BackgroundExecutors extends AutoCloseable {
 
     /** Returns the executor that preallocates disk space ahead of the writers. */
-    Executor allocation();
+    Executor preallocationExecutor();
 
     /** Returns the index options, including the executors that write and merge indexes. */
-    IndexOptions indexes();
+    IndexOptions indexOptions();
 
     /**
      * Runs the tasks in parallel and waits for them. An interrupt of the caller is not propagated,
@@ -29,7 +29,7 @@ public interface BackgroundExecutors extends AutoCloseable {
     void runAll(List<? extends Runnable> tasks);
 
     /** Returns an unstarted thread for each agent. A thread ends when its agent is closed. */
-    List<Thread> threadsFor(List<BucketAgent> agents);
+    List<Thread> newThreadsFor(List<BucketAgent> agents);
 
     /** Runs an agent's queued work on the calling thread, if the agent has no thread of its own. */
     default void runInline(BucketAgent agent) {}
@@ -42,7 +42,7 @@ public interface BackgroundExecutors extends AutoCloseable {
     void close();
 
     /** Returns the production implementation, which uses dedicated threads. */
-    static BackgroundExecutors threads() {
+    static BackgroundExecutors withDedicatedThreads() {
         return new BackgroundExecutors() {
             private final IndexExecutors maintenance = new IndexExecutors();
             private final ExecutorService allocation =
@@ -50,12 +50,12 @@ public interface BackgroundExecutors extends AutoCloseable {
                             Thread.ofPlatform().daemon().name("sierra-allocator").factory());
 
             @Override
-            public Executor allocation() {
+            public Executor preallocationExecutor() {
                 return allocation;
             }
 
             @Override
-            public IndexOptions indexes() {
+            public IndexOptions indexOptions() {
                 return IndexOptions.of(maintenance);
             }
 
@@ -79,7 +79,7 @@ public interface BackgroundExecutors extends AutoCloseable {
             }
 
             @Override
-            public List<Thread> threadsFor(List<BucketAgent> agents) {
+            public List<Thread> newThreadsFor(List<BucketAgent> agents) {
                 return agents.stream()
                         .map(agent ->
                                 Thread.ofPlatform().daemon().name("sierra-bucket").unstarted(agent))

@@ -33,7 +33,7 @@ final class CompressionScheduler implements DiskSpaceGate.Reclaimer {
     /** Prepares the store for compressed files. */
     interface Gate {
         /** Records {@link FormatFeatures#COMPRESSED}. */
-        void open() throws IOException;
+        void enableCompression() throws IOException;
     }
 
     private record DueSegment(Bucket bucket, SegmentCompressor compressor, int number) {}
@@ -81,7 +81,7 @@ final class CompressionScheduler implements DiskSpaceGate.Reclaimer {
 
     @Override
     public boolean canFreeSpace() {
-        return gate != null && exhaustedAtSegments != bulkWrites.segments();
+        return gate != null && exhaustedAtSegments != bulkWrites.segmentCount();
     }
 
     @Override
@@ -94,14 +94,14 @@ final class CompressionScheduler implements DiskSpaceGate.Reclaimer {
     /** Pauses protect the latency of appends, but must not let a copy outrun the compressor. */
     private WritePace pace() {
         boolean isBehindCopy =
-                status.pendingSegments() > 1 && bulkWrites.copies().read().isActive();
-        return isBehindCopy || bulkWrites.isShort() ? WritePace.PROMPT : WritePace.STEADY;
+                status.pendingSegments() > 1 && bulkWrites.replicaCopyProgress().read().isActive();
+        return isBehindCopy || bulkWrites.isLowOnDiskSpace() ? WritePace.PROMPT : WritePace.STEADY;
     }
 
     private boolean runStep() {
         if (!hasLowPriority) {
             hasLowPriority = true;
-            ThreadPriorityLowerer.takeForThisThread();
+            ThreadPriorityLowerer.lowerCurrentThread();
         }
         String before = status.problem();
         boolean hasMore = false;
@@ -110,9 +110,10 @@ final class CompressionScheduler implements DiskSpaceGate.Reclaimer {
                 hasMore = compressNext(pace());
             } while (hasMore && pace() == WritePace.PROMPT);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            exhaustedAtSegments = bulkWrites.segments();
+            exhaustedAtSegments = bulkWrites.segmentCount();
             status =
-                    status.and(new CompressionStatus(0, 0, 0, 0, "cannot compress segments: " + e));
+                    status.plus(
+                            new CompressionStatus(0, 0, 0, 0, "cannot compress segments: " + e));
         }
         if (before.isEmpty() && !status.problem().isEmpty() && !task.isStopped()) {
             LOG.warn("{}", status.problem());
@@ -124,22 +125,22 @@ final class CompressionScheduler implements DiskSpaceGate.Reclaimer {
     boolean compressNext(WritePace pace) throws IOException {
         CompressionStatus total = CompressionStatus.NONE;
         DueSegment oldest = null;
-        long segments = bulkWrites.segments();
-        boolean isShort = bulkWrites.isShort();
+        long segments = bulkWrites.segmentCount();
+        boolean isShort = bulkWrites.isLowOnDiskSpace();
         boolean awaitsIndex = false;
         for (Bucket bucket : buckets) {
             if (!(bucket.state() instanceof Bucket.Open(BucketStore store))) {
                 continue;
             }
             int sealed = store.status().segments() - 1;
-            int indexed = store.indexedSegments();
-            boolean isIdle = store.failure() == null && bucket.removal() == null;
+            int indexed = store.indexedSegmentCount();
+            boolean isIdle = store.failure() == null && bucket.activePartitionRemoval() == null;
             awaitsIndex |= isIdle && indexed < sealed;
             for (int number = 0; number < sealed && !task.isStopped(); number++) {
                 CompressionStatus segment = store.compressor().statusOf(number);
                 boolean isWanted = gate != null && (isShort || number < sealed - 1);
                 if (isWanted || segment.compressedSegments() > 0) {
-                    total = total.and(segment);
+                    total = total.plus(segment);
                 }
                 if (isWanted
                         && isIdle
@@ -179,7 +180,7 @@ final class CompressionScheduler implements DiskSpaceGate.Reclaimer {
         if (current == null || task.isStopped()) {
             return false;
         }
-        current.open();
+        current.enableCompression();
         exhaustedAtSegments = NOT_EXHAUSTED;
         due.compressor.compress(
                 due.number,
@@ -187,7 +188,7 @@ final class CompressionScheduler implements DiskSpaceGate.Reclaimer {
                 () ->
                         gate == null
                                 || task.isStopped()
-                                || due.bucket.removal() != null
+                                || due.bucket.activePartitionRemoval() != null
                                 || isCancelled.getAsBoolean());
         return true;
     }

@@ -91,9 +91,9 @@ public final class StoreEngine implements AutoCloseable {
     @Published private volatile NewFeature newFeature = this::addFeature;
 
     /** True once any partition has gone offline because of corruption. Never reset. */
-    @Published private volatile boolean anyDamage;
+    @Published private volatile boolean hasAnyCorruption;
 
-    @Published private volatile CorruptionListener damageListener = CorruptionListener.NONE;
+    @Published private volatile CorruptionListener corruptionListener = CorruptionListener.NONE;
 
     /** The store's format features, and the partition key rule that they imply. */
     private record FeatureSet(Set<String> features, PartitionKeyRule keyRule) {}
@@ -117,7 +117,7 @@ public final class StoreEngine implements AutoCloseable {
         this.eraseDelayMillis = options.eraseDelayMillis();
         this.partitioning = options.partitioning();
         StoreMetadata meta = StoreMetadata.openOrCreate(device, options);
-        this.format = new FeatureSet(meta.features(), meta.keyRule());
+        this.format = new FeatureSet(meta.features(), meta.partitionKeyRule());
         this.restoreState = new RestoreStateFile(device);
         this.repairCopies = new RepairCopyCleaner(device, clock);
         repairCopies.onFeatures(meta.features());
@@ -206,7 +206,7 @@ public final class StoreEngine implements AutoCloseable {
                         meta.storeId(),
                         options.segmentSizeBytes(),
                         environment.thresholds(),
-                        background.allocation(),
+                        background.preallocationExecutor(),
                         EventTimestampClock.of(clock), // shared, to order events across buckets
                         new StoreFeatureGate(),
                         environment.secrets(),
@@ -214,11 +214,13 @@ public final class StoreEngine implements AutoCloseable {
         int count = partitioning.bucketCount();
         IndexOptions indexOptions =
                 background
-                        .indexes()
-                        .within(options.indexBytes(), count, options.segmentSizeBytes());
+                        .indexOptions()
+                        .withMemoryLimit(options.indexBytes(), count, options.segmentSizeBytes());
         TombstoneHeapBudget tombstones =
                 new TombstoneHeapBudget(
-                        count, TombstoneHeapBudget.bytesOfHeap(), readCacheBudget::displace);
+                        count,
+                        TombstoneHeapBudget.defaultLimitBytes(),
+                        readCacheBudget::adjustReservedBytes);
         if (device.exists(MissingBucketPlaceholderDevice.DIRECTORY)) {
             BucketDirectorySwap.deleteTree(device, MissingBucketPlaceholderDevice.DIRECTORY);
         }
@@ -233,20 +235,20 @@ public final class StoreEngine implements AutoCloseable {
                             bucketId,
                             partitioning,
                             files,
-                            new DamageForwarder(),
+                            new CorruptionForwarder(),
                             options.cacheBytes() / count,
                             random,
                             quorum,
                             tombstones,
                             bulkWrites);
             recoveries.add(
-                    new FutureTask<>(
-                            () -> BucketRecovery.recover(context, indexOptions, found::isMissing)));
+                    new FutureTask<>(() ->
+                            BucketRecovery.recover(context, indexOptions, found::isBucketMissing)));
         }
         background.runAll(recoveries);
         addRecovered(recoveries);
-        if (buckets.stream().allMatch(bucket -> bucket.recoveredSegments() > 0)) {
-            new BucketsCreatedMarker(device).recordIfPossible();
+        if (buckets.stream().allMatch(bucket -> bucket.recoveredSegmentCount() > 0)) {
+            new BucketsCreatedMarker(device).tryCreate();
         }
     }
 
@@ -285,22 +287,22 @@ public final class StoreEngine implements AutoCloseable {
     }
 
     /** Sets the listener for corruption that is found from now on. */
-    public void onDamage(CorruptionListener listener) {
-        damageListener = listener;
+    public void setCorruptionListener(CorruptionListener listener) {
+        corruptionListener = listener;
     }
 
     /** Forwards the corruption reports of all buckets to the current listener. */
-    private final class DamageForwarder implements CorruptionListener {
+    private final class CorruptionForwarder implements CorruptionListener {
         @Override
         public void onPartitionFailed(int partitionId) {
-            anyDamage = true;
-            damageListener.onPartitionFailed(partitionId);
+            hasAnyCorruption = true;
+            corruptionListener.onPartitionFailed(partitionId);
         }
 
         @Override
-        public void onDamagedFrame(int bucketId, long frameLocation) {
-            healer.suspect(bucketId, FrameLocation.segmentNumber(frameLocation));
-            damageListener.onDamagedFrame(bucketId, frameLocation);
+        public void onCorruptFrame(int bucketId, long frameLocation) {
+            healer.scheduleCheck(bucketId, FrameLocation.segmentNumber(frameLocation));
+            corruptionListener.onCorruptFrame(bucketId, frameLocation);
         }
     }
 
@@ -313,21 +315,21 @@ public final class StoreEngine implements AutoCloseable {
                 partitioning,
                 new StoreReader.BucketReaders() {
                     @Override
-                    public BucketReader of(int partitionId) throws IOException {
+                    public BucketReader readerFor(int partitionId) throws IOException {
                         return bucketOf(partitionId).state().reader(partitionId);
                     }
 
                     @Override
-                    public <T> T read(int partitionId, MappedPageGuard.Read<T> read)
+                    public <T> T runRead(int partitionId, MappedPageGuard.Read<T> read)
                             throws IOException {
                         return isReplica
-                                ? bucketOf(partitionId).read(read)
+                                ? bucketOf(partitionId).runRead(read)
                                 : MappedPageGuard.read(read);
                     }
                 },
                 watermarks,
-                id -> bucketOf(id).damageOf(id),
-                () -> anyDamage,
+                id -> bucketOf(id).corruptionOf(id),
+                () -> hasAnyCorruption,
                 readCacheBudget);
     }
 
@@ -336,7 +338,7 @@ public final class StoreEngine implements AutoCloseable {
      *
      * @throws IOException if {@code meta.json} cannot be read
      */
-    public StoreMetadata meta() throws IOException {
+    public StoreMetadata metadata() throws IOException {
         return StoreMetadata.read(device);
     }
 
@@ -355,8 +357,10 @@ public final class StoreEngine implements AutoCloseable {
         synchronized (changingFeatures) {
             if (!changed.equals(features())) { // no needless write: the disk may be full
                 repairCopies.onFeatures(changed);
-                meta().with(changed).write(device);
-                format = new FeatureSet(Set.copyOf(changed), FormatFeatures.keyRule(changed));
+                metadata().withFeatures(changed).write(device);
+                format =
+                        new FeatureSet(
+                                Set.copyOf(changed), FormatFeatures.partitionKeyRule(changed));
             }
         }
     }
@@ -371,26 +375,26 @@ public final class StoreEngine implements AutoCloseable {
     }
 
     /** Replaces {@link #addFeature} as the way to enable a feature that a record needs. */
-    public void onNewFeature(NewFeature enabler) {
+    public void setFeatureEnabler(NewFeature enabler) {
         newFeature = enabler;
     }
 
     private final class StoreFeatureGate implements FormatFeatureGate {
         @Override
-        public boolean has(String feature) {
+        public boolean isEnabled(String feature) {
             return features().contains(feature);
         }
 
         @Override
         public void enable(String feature) throws IOException {
-            if (!has(feature)) {
+            if (!isEnabled(feature)) {
                 newFeature.enable(feature);
             }
         }
     }
 
     /** Returns the rule that derives a stream's default partition key. */
-    public PartitionKeyRule keyRule() {
+    public PartitionKeyRule partitionKeyRule() {
         return format.keyRule;
     }
 
@@ -402,7 +406,7 @@ public final class StoreEngine implements AutoCloseable {
         return clock;
     }
 
-    public BackgroundExecutors background() {
+    public BackgroundExecutors backgroundExecutors() {
         return background;
     }
 
@@ -420,13 +424,13 @@ public final class StoreEngine implements AutoCloseable {
         EraseStatus all = repairCopies.status();
         for (Bucket bucket : buckets) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
-                all = all.and(open.eraseStatus(streamId));
+                all = all.plus(open.eraseStatus(streamId));
             }
-            PartitionRemoval removal = bucket.removal();
+            PartitionRemoval removal = bucket.activePartitionRemoval();
             if (removal != null
-                    && removal.isDeleting()
+                    && removal.isDeletingFiles()
                     && FormatFeatures.hasTombstones(features())) {
-                all = all.and(new EraseStatus(1, 0, clock.millis(), null));
+                all = all.plus(new EraseStatus(1, 0, clock.millis(), null));
             }
         }
         return all;
@@ -441,8 +445,8 @@ public final class StoreEngine implements AutoCloseable {
     }
 
     /**
-     * Sets the size of the cache behind {@link EventReader#cached}, before its first use; 0 turns
-     * the cache off.
+     * Sets the size of the cache behind {@link EventReader#cachedReader}, before its first use; 0
+     * turns the cache off.
      */
     public void setReadCacheBytes(long bytes) {
         reader.setCacheBytes(bytes);
@@ -480,7 +484,7 @@ public final class StoreEngine implements AutoCloseable {
     }
 
     /** Returns the gate that keeps copies and compactions from filling the disk. */
-    public DiskSpaceGate bulkWrites() {
+    public DiskSpaceGate diskSpaceGate() {
         return bulkWrites;
     }
 
@@ -492,7 +496,7 @@ public final class StoreEngine implements AutoCloseable {
         long segments = 0;
         for (Bucket bucket : buckets) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
-                segments += open.segments();
+                segments += open.segmentCount();
             }
         }
         return segments;
@@ -524,7 +528,7 @@ public final class StoreEngine implements AutoCloseable {
 
     /** Returns messages about the truncations and corruption found by a bucket's recovery. */
     public List<String> recoveryFindings(int bucketId) {
-        return buckets.get(bucketId).findings();
+        return buckets.get(bucketId).recoveryFindings();
     }
 
     /**
@@ -532,12 +536,12 @@ public final class StoreEngine implements AutoCloseable {
      *
      * @throws IOException if the corruption could not be recorded for the next startup
      */
-    public void reportDamage(int partitionId, String damage) throws IOException {
+    public void reportCorruption(int partitionId, String corruption) throws IOException {
         Bucket bucket = bucketOf(partitionId);
-        bucket.store().failPartition(partitionId, damage);
-        CorruptionRecord corruption = bucket.corruptionRecord();
-        corruption.add(partitionId, damage);
-        corruption.save();
+        bucket.store().failPartition(partitionId, corruption);
+        CorruptionRecord record = bucket.corruptionRecord();
+        record.add(partitionId, corruption);
+        record.save();
     }
 
     /** Returns the corruption that remains, and what resolves it. Never blocks. */
@@ -551,7 +555,7 @@ public final class StoreEngine implements AutoCloseable {
     }
 
     /** Returns statistics of the memory-mapped files. */
-    public MappingCache.Counters mappings() {
+    public MappingCache.Counters mappingCounters() {
         return mappings.counters();
     }
 
@@ -560,7 +564,8 @@ public final class StoreEngine implements AutoCloseable {
      *
      * @throws IOException also if the store is not empty; it is then closed but unchanged
      */
-    public void closeWithLayout(int partitionCount, long segmentSizeBytes) throws IOException {
+    public void closeAndRecreateWithLayout(int partitionCount, long segmentSizeBytes)
+            throws IOException {
         boolean isEmpty = buckets.stream().allMatch(Bucket::isEmpty);
         try (device) {
             closeFiles();
@@ -570,7 +575,7 @@ public final class StoreEngine implements AutoCloseable {
                                 + " already contains events, so its partition count, bucket count"
                                 + " and segment size cannot change");
             }
-            new BucketsCreatedMarker(device).forget(); // so that startup creates the buckets again
+            new BucketsCreatedMarker(device).delete(); // so that startup creates the buckets again
             BucketDirectorySwap.deleteTree(device, "buckets");
             device.syncDirectory("");
             StoreMetadata.create(
@@ -581,9 +586,9 @@ public final class StoreEngine implements AutoCloseable {
         }
     }
 
-    /** See {@link Bucket#isBlank}. */
-    public boolean isBlank() {
-        return buckets.stream().allMatch(Bucket::isBlank);
+    /** See {@link Bucket#hasNoEntriesOrVotes}. */
+    public boolean hasNoEntriesOrVotes() {
+        return buckets.stream().allMatch(Bucket::hasNoEntriesOrVotes);
     }
 
     /** Changes the files of a store that is closed, but still locked. */
@@ -596,14 +601,14 @@ public final class StoreEngine implements AutoCloseable {
      *
      * @throws IOException also if the store is not blank; it is then closed but unchanged
      */
-    public void closeAndReplace(Replacement replacement) throws IOException {
+    public void closeAndReplaceFiles(Replacement replacement) throws IOException {
         try (device) {
             closeFiles();
-            if (!isBlank()) {
+            if (!hasNoEntriesOrVotes()) {
                 throw new IOException(
                         directory() + " has log entries or votes, so its files cannot be replaced");
             }
-            new BucketsCreatedMarker(device).forget();
+            new BucketsCreatedMarker(device).delete();
             replacement.apply();
         }
     }

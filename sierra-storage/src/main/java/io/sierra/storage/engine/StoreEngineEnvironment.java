@@ -25,11 +25,11 @@ public record StoreEngineEnvironment(
 
     /** Returns an environment with dedicated threads and secure randomness. */
     static StoreEngineEnvironment production(StoreOptions options, InstantSource clock) {
-        SecureRandom secrets = SaltGenerator.newSource();
+        SecureRandom secrets = SaltGenerator.newSecureRandom();
         return new StoreEngineEnvironment(
-                SegmentSizeThresholds.DEFAULT.within(
+                SegmentSizeThresholds.DEFAULT.withMemoryLimit(
                         options.indexBytes(), options.partitioning().bucketCount()),
-                BackgroundExecutors.threads(),
+                BackgroundExecutors.withDedicatedThreads(),
                 clock,
                 secrets.nextLong(),
                 secrets);

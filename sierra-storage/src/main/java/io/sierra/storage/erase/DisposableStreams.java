@@ -7,12 +7,12 @@ import io.sierra.protocol.id.StreamId;
 public final class DisposableStreams {
     private DisposableStreams() {}
 
-    public static boolean contain(StreamId stream) {
+    public static boolean isDisposable(StreamId stream) {
         String id = stream.toString();
-        return containAllWith(id) || SnapshotStreams.isSnapshotStream(id);
+        return isDisposablePrefix(id) || SnapshotStreams.isSnapshotStream(id);
     }
 
-    public static boolean containAllWith(String prefix) {
+    public static boolean isDisposablePrefix(String prefix) {
         return prefix.startsWith("$") || prefix.startsWith("request:");
     }
 }

@@ -86,13 +86,13 @@ public final class GoneFramePlanner {
     }
 
     /** Keeps the plan of up to 40 MB outside the heap, for a tool with a small heap. */
-    public GoneFramePlanner offHeap() {
+    public GoneFramePlanner useOffHeapMemory() {
         isOffHeap = true;
         return this;
     }
 
     /** Returns true if the planned segment contains any {@code GONE} frame. */
-    public boolean hasRuns() {
+    public boolean hasExpiredRanges() {
         return IntStream.range(0, count).anyMatch(number -> get(number, LAST_INDEX) != NO_RUN);
     }
 
@@ -122,11 +122,11 @@ public final class GoneFramePlanner {
     private boolean follows(FrameReader entry, OpenRun run) {
         return entry.term() == run.term
                 && entry.logIndex() == get(run.number, LAST_INDEX) + 1
-                && entry.chain() == get(run.number, DIGEST);
+                && entry.chainDigest() == get(run.number, DIGEST);
     }
 
     private boolean hasLastVersion(FrameReader entry) throws IOException {
-        for (LostEntries.Versions last : versionsOf(entry)) {
+        for (LostEntries.Versions last : lastStreamVersionsOf(entry)) {
             if (lastVersions.isLast(last.keyHigh(), last.keyLow(), last.firstVersion())) {
                 return true;
             }
@@ -135,9 +135,9 @@ public final class GoneFramePlanner {
     }
 
     /** Returns the highest version of each stream in the entry. */
-    public static List<LostEntries.Versions> versionsOf(FrameReader entry) {
+    public static List<LostEntries.Versions> lastStreamVersionsOf(FrameReader entry) {
         if (entry.kind() == FrameKind.GONE) {
-            return entry.lostVersions();
+            return entry.lostStreamVersions();
         }
         Map<StreamId, Long> highest = new LinkedHashMap<>();
         entry.rewindEvents();
@@ -173,7 +173,7 @@ public final class GoneFramePlanner {
     }
 
     /** Ends all runs, because a corrupt range may have held entries of any partition. */
-    void addDamage() {
+    void addCorruption() {
         open.clear();
     }
 
@@ -222,9 +222,9 @@ public final class GoneFramePlanner {
                         first.term(),
                         first.firstSequence(),
                         get(next, END_SEQUENCE),
-                        first.chain(),
+                        first.chainDigest(),
                         (int) get(next, DIGEST),
-                        naming.get(next) ? versionsOf(first) : List.of());
+                        naming.get(next) ? lastStreamVersionsOf(first) : List.of());
     }
 
     private long endOf(int number) {

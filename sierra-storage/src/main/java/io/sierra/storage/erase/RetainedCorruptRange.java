@@ -26,18 +26,18 @@ public record RetainedCorruptRange(long start, long end, String problem, int par
     }
 
     /** Converts a range that a walk has found. Throws if the range cannot be copied unchanged. */
-    static RetainedCorruptRange of(CorruptRange damage, ValidFrameFinder search)
+    static RetainedCorruptRange of(CorruptRange corruption, ValidFrameFinder search)
             throws IOException {
-        if (damage.start() == SegmentHeader.LENGTH_BYTES
-                || damage.end() > search.lengthBytes()
-                || search.window().problemIn(damage.start(), damage.end()) != null) {
-            throw search.problemAt(damage.start(), damage.end());
+        if (corruption.start() == SegmentHeader.LENGTH_BYTES
+                || corruption.end() > search.lengthBytes()
+                || search.window().readErrorIn(corruption.start(), corruption.end()) != null) {
+            throw search.corruptionErrorAt(corruption.start(), corruption.end());
         }
-        CorruptRange.Header header = damage.header();
+        CorruptRange.Header header = corruption.header();
         int partitionId =
                 header == null ? UNKNOWN : header.kind().hasEvents() ? header.partitionId() : NONE;
         return new RetainedCorruptRange(
-                damage.start(), damage.end(), damage.problem(), partitionId);
+                corruption.start(), corruption.end(), corruption.problem(), partitionId);
     }
 
     /** Returns true if the offset lies within this range. */

@@ -67,7 +67,7 @@ public final class SegmentEraser {
     private Set<Integer> removedPartitions = Set.of();
 
     /** Corrupt ranges found so far, by offset; null if corruption throws instead. */
-    private @Nullable Map<Long, RetainedCorruptRange> damage;
+    private @Nullable Map<Long, RetainedCorruptRange> corruption;
 
     /** Hash of the written entries, for {@link #verify}. */
     private long expectedHash;
@@ -86,8 +86,8 @@ public final class SegmentEraser {
     }
 
     /** Makes the rewrite copy corrupt frames unchanged, for a later repair, instead of failing. */
-    public SegmentEraser passingDamage() {
-        damage = new TreeMap<>();
+    public SegmentEraser withCorruptFramesRetained() {
+        corruption = new TreeMap<>();
         return this;
     }
 
@@ -97,27 +97,28 @@ public final class SegmentEraser {
      * @param expired tests whether the reader's current event has expired
      * @param plan a new plan for this file; null to keep the frames and only mark their events
      */
-    public SegmentEraser expiring(Predicate<FrameReader> expired, @Nullable GoneFramePlanner plan) {
+    public SegmentEraser withExpiry(
+            Predicate<FrameReader> expired, @Nullable GoneFramePlanner plan) {
         isExpired = expired;
         runs = plan;
         return this;
     }
 
     /** Makes the rewrite remove whole logs, which is valid only if applied to all segments. */
-    public SegmentEraser removing(Set<Integer> partitionIds) {
+    public SegmentEraser withPartitionsRemoved(Set<Integer> partitionIds) {
         removedPartitions = partitionIds;
         return this;
     }
 
     /** Throttles reading and packing, except while {@code urgency} returns true. */
-    public SegmentEraser restingUnless(BooleanSupplier urgency) {
+    public SegmentEraser withThrottlingUnless(BooleanSupplier urgency) {
         isUrgent = urgency;
         return this;
     }
 
     /** Returns the corrupt ranges found so far. Complete after a full pass over the segment. */
-    public List<RetainedCorruptRange> damage() {
-        return damage == null ? List.of() : List.copyOf(damage.values());
+    public List<RetainedCorruptRange> corruptRanges() {
+        return corruption == null ? List.of() : List.copyOf(corruption.values());
     }
 
     private static ByteBuffer newBatch(int lengthBytes) {
@@ -130,17 +131,17 @@ public final class SegmentEraser {
      *
      * @param dataEnd exclusive end of the segment's frames
      */
-    public boolean isNeeded(DeviceFile source, long dataEnd) throws IOException {
+    public boolean needsRewrite(DeviceFile source, long dataEnd) throws IOException {
         GoneFramePlanner plan = isPlanned ? null : runs;
         boolean isNeeded = false;
         try (FrameWalk frames = pacedWalk(source, dataEnd)) {
             while ((plan != null || !isNeeded) && frames.next()) {
-                if (damageAt(frames) == null) {
+                if (corruptionAt(frames) == null) {
                     isNeeded |=
                             (plan != null && addTo(plan, frames.frame()))
                                     || (!isNeeded && changes(frames.frame()));
                 } else if (plan != null) {
-                    plan.addDamage();
+                    plan.addCorruption();
                 }
             }
         }
@@ -181,22 +182,22 @@ public final class SegmentEraser {
     }
 
     /** Returns the corrupt range at the walk's position, or null if the frame is valid. */
-    private @Nullable RetainedCorruptRange damageAt(FrameWalk frames) throws IOException {
-        CorruptRange range = frames.damage();
+    private @Nullable RetainedCorruptRange corruptionAt(FrameWalk frames) throws IOException {
+        CorruptRange range = frames.corruptRange();
         if (range == null) {
             return null;
         }
-        Map<Long, RetainedCorruptRange> passed = damage;
+        Map<Long, RetainedCorruptRange> passed = corruption;
         if (passed == null) {
-            throw frames.search().problemAt(range.start());
+            throw frames.frameFinder().corruptionErrorAt(range.start());
         }
-        RetainedCorruptRange part = RetainedCorruptRange.of(range, frames.search());
+        RetainedCorruptRange part = RetainedCorruptRange.of(range, frames.frameFinder());
         passed.put(part.start(), part);
         return part;
     }
 
     private FrameWalk pacedWalk(DeviceFile file, long dataEnd) {
-        return FrameWalk.upTo(SegmentReadThrottle.search(segment, file, isUrgent), dataEnd);
+        return FrameWalk.upTo(SegmentReadThrottle.newFrameFinder(segment, file, isUrgent), dataEnd);
     }
 
     private boolean changes(FrameReader frame) {
@@ -225,7 +226,7 @@ public final class SegmentEraser {
     /**
      * Writes and syncs the new file, and verifies the file by reading it back. Closes the source.
      * The caller renames the file, and syncs its directory. Packing is throttled by {@link
-     * #restingUnless}.
+     * #withThrottlingUnless}.
      *
      * @param packs true for the layout of {@link #writePacked}, false for an unpacked file
      */
@@ -245,7 +246,7 @@ public final class SegmentEraser {
             write(source, dataEnd, nowNanos, target, path);
         }
         // A device recognizes a packed file only by its final name.
-        verify(PackedSegmentFile.of(target.openForReading(path)), dataEnd);
+        verify(PackedSegmentFile.wrapIfPacked(target.openForReading(path)), dataEnd);
     }
 
     /**
@@ -256,7 +257,8 @@ public final class SegmentEraser {
      * @param dataEnd exclusive end of the segment's frames
      * @param nowNanos time of the compaction, by which backups distinguish the old and new files
      * @param pace polled repeatedly
-     * @throws IOException also if a frame is corrupt, unless {@link #passingDamage} was called
+     * @throws IOException also if a frame is corrupt, unless {@link #withCorruptFramesRetained} was
+     *     called
      */
     public void writePacked(
             DeviceFile source,
@@ -282,17 +284,17 @@ public final class SegmentEraser {
             Output output =
                     (bytes, fileOffset) -> {
                         writer.write(bytes, fileOffset);
-                        pacing.keepPace(writer.writtenBytes());
+                        pacing.maybeThrottle(writer.writtenBytes());
                     };
             contents.writeTo(output);
             // Recovery would treat a file that ends with an entry as truncated.
-            writer.finish(dataEnd + FrameEncoder.lengthOfEmpty());
+            writer.finish(dataEnd + FrameEncoder.lengthOfEmptyFrame());
             file.sync();
         }
     }
 
     /** Returns an upper bound for the output size of {@link #writePacked}. Closes the source. */
-    public long packedBytes(DeviceFile source, long dataEnd) throws IOException {
+    public long maxPackedBytes(DeviceFile source, long dataEnd) throws IOException {
         try (ValidFrameFinder search = searchIn(source)) {
             // Any time but zero gives the checkpoint its final size.
             CompressedSegmentWriter.Contents contents =
@@ -308,9 +310,9 @@ public final class SegmentEraser {
     }
 
     private ValidFrameFinder searchIn(DeviceFile source) {
-        return source.compression() == null
+        return source.compressedSegment() == null
                 ? new ValidFrameFinder(segment, source)
-                : SegmentReadThrottle.search(segment, source, isUrgent);
+                : SegmentReadThrottle.newFrameFinder(segment, source, isUrgent);
     }
 
     /**
@@ -319,12 +321,12 @@ public final class SegmentEraser {
      */
     private @Nullable CompressedSegmentWriter survey(
             DeviceFile source, CompressedSegmentWriter.Contents contents) throws IOException {
-        if (source.compression() == null) {
+        if (source.compressedSegment() == null) {
             return null;
         }
         CompressedSegmentWriter writer = new CompressedSegmentWriter(segment.checksumSeed());
         try {
-            writer.survey(intact(contents));
+            writer.sampleContents(intact(contents));
             return writer;
         } catch (CorruptSegmentException _) {
             return null; // the uncompressed rewrite copies or reports the corruption
@@ -335,8 +337,8 @@ public final class SegmentEraser {
     private CompressedSegmentWriter.Contents intact(CompressedSegmentWriter.Contents contents) {
         return output ->
                 contents.writeTo((bytes, fileOffset) -> {
-                    if (damage != null && !damage.isEmpty()) {
-                        throw new CorruptSegmentException(damage().getFirst().problem());
+                    if (corruption != null && !corruption.isEmpty()) {
+                        throw new CorruptSegmentException(corruptRanges().getFirst().problem());
                     }
                     output.write(bytes, fileOffset);
                 });
@@ -373,11 +375,11 @@ public final class SegmentEraser {
         batch.limit(batch.capacity());
         long start = 0;
         while (frames.next()) {
-            RetainedCorruptRange damaged = damageAt(frames);
-            if (damaged != null) {
+            RetainedCorruptRange corrupted = corruptionAt(frames);
+            if (corrupted != null) {
                 output.write(batch.flip(), start);
-                copy(source, damaged, output);
-                start = damaged.end();
+                copy(source, corrupted, output);
+                start = corrupted.end();
                 continue;
             }
             long at = frame.fileOffset();
@@ -408,11 +410,11 @@ public final class SegmentEraser {
     }
 
     /** Copies corrupt bytes unchanged, and leaves the batch empty. */
-    private void copy(DeviceFile source, RetainedCorruptRange damaged, Output output)
+    private void copy(DeviceFile source, RetainedCorruptRange corrupted, Output output)
             throws IOException {
-        expectedHash = hash(expectedHash, damaged);
-        for (long at = damaged.start(); at < damaged.end(); at += batch.capacity()) {
-            batch.clear().limit((int) Math.min(batch.capacity(), damaged.end() - at));
+        expectedHash = hash(expectedHash, corrupted);
+        for (long at = corrupted.start(); at < corrupted.end(); at += batch.capacity()) {
+            batch.clear().limit((int) Math.min(batch.capacity(), corrupted.end() - at));
             source.read(batch, at);
             output.write(batch.flip(), at);
         }
@@ -426,18 +428,18 @@ public final class SegmentEraser {
             return putHole(frame, /* run= */ null, length);
         }
         if (frame.kind() == FrameKind.GONE) {
-            return putHole(frame, frame.hole(), length);
+            return putHole(frame, frame.decodeRange(), length);
         }
         FrameStamp stamp = stampOf(frame);
         expectedHash = hash(expectedHash, frame);
         if (hasErased(frame) || frame.kind() == FrameKind.ERASED) {
-            return aligned(eraser.putWithout(frame, isErased, isExpired, length, batch, stamp));
+            return aligned(eraser.writeErased(frame, isErased, isExpired, length, batch, stamp));
         }
         if (!removedPartitions.isEmpty()
                 && (frame.kind() == FrameKind.CHECKPOINT || frame.kind() == FrameKind.REPLICAS)) {
-            eraser.putWithoutLogs(frame, removedPartitions, nowNanos, batch, stamp);
+            eraser.writeWithoutPartitions(frame, removedPartitions, nowNanos, batch, stamp);
         } else if (frame.kind() == FrameKind.CHECKPOINT) {
-            eraser.putCheckpoint(frame, nowNanos, batch, stamp);
+            eraser.writeCheckpoint(frame, nowNanos, batch, stamp);
         } else {
             frame.copyFrame(batch);
         }
@@ -452,12 +454,13 @@ public final class SegmentEraser {
             return start + FrameReader.HEADER_BYTES;
         }
         expectedHash = hash(expectedHash, frame.fileOffset(), run.digest());
-        encoder.encodeHole(FrameKind.GONE, batch, stampOf(frame), run, lengthBytes);
+        encoder.encodeGapMarker(FrameKind.GONE, batch, stampOf(frame), run, lengthBytes);
         return start + (int) run.lengthBytes();
     }
 
     private FrameStamp stampOf(FrameReader frame) {
-        return new FrameStamp(segment, frame.fileOffset(), frame.durableEnd(), frame.watermark());
+        return new FrameStamp(
+                segment, frame.fileOffset(), frame.durableEndOffset(), frame.watermark());
     }
 
     private static int aligned(int offset) {
@@ -483,23 +486,23 @@ public final class SegmentEraser {
         long hash = 1;
         try (FrameWalk frames = pacedWalk(file, dataEnd)) {
             while (frames.next()) {
-                CorruptRange range = frames.damage();
+                CorruptRange range = frames.corruptRange();
                 RetainedCorruptRange copied =
-                        range == null || damage == null ? null : damage.get(range.start());
+                        range == null || corruption == null ? null : corruption.get(range.start());
                 if (range != null && copied == null) {
-                    throw frames.search().problemAt(range.start());
+                    throw frames.frameFinder().corruptionErrorAt(range.start());
                 }
                 hash = copied == null ? hash(hash, frames.frame()) : hash(hash, copied);
                 if (copied != null) {
-                    frames.from(copied.end());
+                    frames.startingAt(copied.end());
                 }
             }
         }
         return hash;
     }
 
-    private static long hash(long before, RetainedCorruptRange damaged) {
-        return hash(before, damaged.start(), damaged.end());
+    private static long hash(long before, RetainedCorruptRange corrupted) {
+        return hash(before, corrupted.start(), corrupted.end());
     }
 
     private static long hash(long before, FrameReader frame) {

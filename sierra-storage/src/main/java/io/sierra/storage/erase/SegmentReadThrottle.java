@@ -36,9 +36,9 @@ public final class SegmentReadThrottle {
      *
      * @param isUrgent polled repeatedly; while true, the scan does not pause
      */
-    public static ValidFrameFinder search(
+    public static ValidFrameFinder newFrameFinder(
             SegmentId segment, DeviceFile file, BooleanSupplier isUrgent) {
-        int chunkBytes = Math.max(CHUNK_BYTES, file.blockBytes());
+        int chunkBytes = Math.max(CHUNK_BYTES, file.alignmentBytes());
         SegmentReadThrottle pace = new SegmentReadThrottle(isUrgent);
         return new ValidFrameFinder(
                 segment, file.name(), new FileWindow(file, pace::onRead, chunkBytes));

@@ -25,14 +25,14 @@ public final class SnapshotStreamNaming {
     public record Header(long coveredVersion, String kind) {}
 
     /** Returns the snapshot stream of a stream, or null if its name would be too long. */
-    public static @Nullable StreamId of(StreamId stream) {
+    public static @Nullable StreamId snapshotStreamOf(StreamId stream) {
         return stream.lengthBytes() < StreamId.MAX_LENGTH_BYTES
                 ? StreamId.of(SnapshotStreams.of(stream.toString()))
                 : null;
     }
 
     /** Returns the stream whose snapshots have this name, or null for any other name. */
-    public static @Nullable StreamId baseOf(StreamId snapshots) {
+    public static @Nullable StreamId baseStreamOf(StreamId snapshots) {
         String name = snapshots.toString();
         return SnapshotStreams.isSnapshotStream(name)
                 ? StreamId.of(name.substring(0, name.length() - 1))
@@ -40,7 +40,7 @@ public final class SnapshotStreamNaming {
     }
 
     /** Parses the metadata of a snapshot. Returns null if the metadata names no stream version. */
-    public static @Nullable Header headerOf(byte[] metadata) {
+    public static @Nullable Header parseHeader(byte[] metadata) {
         Map<String, String> fields = JsonFieldReader.of(metadata);
         try {
             return new Header(

@@ -61,7 +61,7 @@ public record Tombstone(
             Expiry.Prefix.EVENT_NAME.getBytes(StandardCharsets.UTF_8);
 
     /** Returns the partition key of a partition's tombstones, which differs for each partition. */
-    public static PartitionKey keyOf(int partitionId) {
+    public static PartitionKey partitionKeyOf(int partitionId) {
         return SystemStreams.keyOfOrders(partitionId);
     }
 
@@ -69,16 +69,16 @@ public record Tombstone(
     public static boolean isTombstone(int partitionId, PartitionKey key, NewEvent event) {
         return event.streamId().lengthBytes() == STREAM.lengthBytes()
                 && event.streamId().equals(STREAM)
-                && key.equals(keyOf(partitionId));
+                && key.equals(partitionKeyOf(partitionId));
     }
 
     /** Returns true if the event is the tombstone of an erasure. */
     public static boolean isErasure(int partitionId, PartitionKey key, NewEvent event) {
-        return isTombstone(partitionId, key, event) && !isOrderToExpire(event);
+        return isTombstone(partitionId, key, event) && !isExpiry(event);
     }
 
     /** Returns true if the tombstone makes events expire, false if it erases them. */
-    public static boolean isOrderToExpire(NewEvent tombstone) {
+    public static boolean isExpiry(NewEvent tombstone) {
         return Arrays.equals(tombstone.name(), TRIM_NAME)
                 || Arrays.equals(tombstone.name(), PREFIX_NAME);
     }
@@ -93,14 +93,14 @@ public record Tombstone(
     }
 
     /** Returns the tombstone in a frame, or null. Rewinds the reader to before the first event. */
-    public static @Nullable Tombstone in(FrameReader frame) {
+    public static @Nullable Tombstone readFrom(FrameReader frame) {
         frame.rewindEvents();
         Tombstone found = null;
         if (frame.kind().hasEvents()
                 && frame.eventCount() == 1
                 && frame.nextEvent()
                 && frame.hasStreamId(STREAM.utf8())
-                && frame.hasPartitionKey(keyOf(frame.partitionId()))) {
+                && frame.hasPartitionKey(partitionKeyOf(frame.partitionId()))) {
             found =
                     parse(
                             frame.partitionId(),
@@ -143,7 +143,7 @@ public record Tombstone(
     }
 
     /** Returns a copy with another segment number. */
-    public Tombstone inSegment(int newSegmentNumber) {
+    public Tombstone withSegmentNumber(int newSegmentNumber) {
         return new Tombstone(
                 partitionId,
                 number,
@@ -173,7 +173,7 @@ public record Tombstone(
     }
 
     /** Returns a copy that covers only the events before {@code endSequence}. */
-    public Tombstone before(long endSequence) {
+    public Tombstone withEndSequence(long endSequence) {
         return new Tombstone(
                 partitionId,
                 number,
@@ -190,16 +190,17 @@ public record Tombstone(
     }
 
     /** Returns true if this tombstone deletes its stream, which ends the stream generation. */
-    public boolean endsLife() {
+    public boolean deletesStream() {
         return expiry instanceof Expiry.Trim trim && trim.isAll();
     }
 
     /** Splits this tombstone into one per stream: its own, and possibly the snapshot stream. */
-    public List<Tombstone> byStream() {
+    public List<Tombstone> splitByStream() {
         if (!(expiry instanceof Expiry.Trim trim) || trim.snapshotsEnd() == 0) {
             return expiry instanceof Expiry.Prefix ? List.of() : List.of(this);
         }
-        StreamId snapshots = Objects.requireNonNull(SnapshotStreamNaming.of(streamId));
+        StreamId snapshots =
+                Objects.requireNonNull(SnapshotStreamNaming.snapshotStreamOf(streamId));
         return List.of(
                 this,
                 new Tombstone(
@@ -219,7 +220,7 @@ public record Tombstone(
      * Returns true if this trim removes only the server's records. The server removes deadline
      * records by prefix; a single such stream can be an application's.
      */
-    public boolean isBookkeeping() {
+    public boolean coversOnlySystemRecords() {
         return expiry instanceof Expiry.Prefix prefix
                 ? SystemStreamKind.of(prefix.prefix()) == SystemStreamKind.DEADLINE
                 : RejectionReasonRecord.isStream(streamId)
@@ -228,14 +229,14 @@ public record Tombstone(
     }
 
     /** Returns true if this tombstone may cover events of the stream. */
-    public boolean isAbout(StreamId stream) {
+    public boolean mayCoverStream(StreamId stream) {
         return expiry instanceof Expiry.Prefix prefix
                 ? new StreamPrefixTombstoneMatcher(this, prefix).covers(stream)
-                : byStream().stream().anyMatch(tombstone -> tombstone.streamId.equals(stream));
+                : splitByStream().stream().anyMatch(tombstone -> tombstone.streamId.equals(stream));
     }
 
     /** Extracts the stream's partition key from a tombstone's payload. */
-    public static PartitionKey keyIn(byte[] payload) throws IOException {
+    public static PartitionKey parsePartitionKey(byte[] payload) throws IOException {
         return PartitionKey.of(
                 UUID.fromString(TombstonePayload.read(payload).text(TombstonePayload.KEY)));
     }
@@ -248,7 +249,7 @@ public record Tombstone(
             return event.partitionId() == partitionId
                     && new StreamPrefixTombstoneMatcher(this, prefix).concerns(stream, sequence);
         }
-        for (Tombstone part : byStream()) {
+        for (Tombstone part : splitByStream()) {
             if (part.streamId.equals(stream)
                     && part.concerns(event.partitionId(), event.streamVersion(), sequence)) {
                 return true;

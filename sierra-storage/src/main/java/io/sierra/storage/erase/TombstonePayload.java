@@ -47,17 +47,17 @@ public final class TombstonePayload {
      * @param key the stream's partition key; ignored for a prefix tombstone
      * @param user the requesting user; null if the server has no named users
      */
-    public static byte[] write(Tombstone tombstone, PartitionKey key, @Nullable String user) {
-        return write(tombstone, key, user, TrimTombstoneMetadata.NONE);
+    public static byte[] encode(Tombstone tombstone, PartitionKey key, @Nullable String user) {
+        return encode(tombstone, key, user, TrimTombstoneMetadata.NONE);
     }
 
     /** Encodes a tombstone's payload, including the optional fields of a trim. */
-    public static byte[] write(
+    public static byte[] encode(
             Tombstone tombstone,
             PartitionKey key,
             @Nullable String user,
             TrimTombstoneMetadata details) {
-        return write(tombstone, key, user, details, /* fromVersion= */ -1, /* endSequence= */ -1);
+        return encode(tombstone, key, user, details, /* fromVersion= */ -1, /* endSequence= */ -1);
     }
 
     /**
@@ -65,13 +65,13 @@ public final class TombstonePayload {
      *
      * @param endSequence the end of the partition if the erasure has no last version, otherwise -1
      */
-    public static byte[] writeErasure(
+    public static byte[] encodeErasure(
             Tombstone tombstone,
             PartitionKey key,
             @Nullable String user,
             long fromVersion,
             long endSequence) {
-        return write(
+        return encode(
                 tombstone,
                 key,
                 user,
@@ -80,22 +80,26 @@ public final class TombstonePayload {
                 endSequence);
     }
 
-    /** Like {@link #asRequested}, but an erasure without a last version also covers lost events. */
-    public static Tombstone includingLost(Tombstone erasure, byte[] payload) throws IOException {
+    /**
+     * Like {@link #extendToRequestedRange}, but an erasure without a last version also covers lost
+     * events.
+     */
+    public static Tombstone extendToLostEvents(Tombstone erasure, byte[] payload)
+            throws IOException {
         TombstonePayload fields = read(payload);
         return fields.values.containsKey(END_SEQUENCE)
                 ? widened(
                         erasure,
-                        Math.max(0, fromVersionIn(payload)),
+                        Math.max(0, parseFromVersion(payload)),
                         Long.MAX_VALUE,
                         fields.number(END_SEQUENCE) - 1)
-                : asRequested(erasure, payload);
+                : extendToRequestedRange(erasure, payload);
     }
 
     /**
      * Returns the first version that an erasure requested, or -1 if its payload does not record it.
      */
-    public static long fromVersionIn(byte[] payload) throws IOException {
+    public static long parseFromVersion(byte[] payload) throws IOException {
         TombstonePayload fields = read(payload);
         return fields.values.containsKey(FROM_VERSION)
                 ? fields.number(FROM_VERSION)
@@ -103,8 +107,9 @@ public final class TombstonePayload {
     }
 
     /** Extends an erasure to the trimmed events that its payload requested. */
-    public static Tombstone asRequested(Tombstone erasure, byte[] payload) throws IOException {
-        long from = erasure.expiry() == null ? fromVersionIn(payload) : -1;
+    public static Tombstone extendToRequestedRange(Tombstone erasure, byte[] payload)
+            throws IOException {
+        long from = erasure.expiry() == null ? parseFromVersion(payload) : -1;
         return from < 0 || from >= erasure.firstVersion()
                 ? erasure
                 : widened(erasure, from, erasure.lastVersion(), erasure.lastSequence());
@@ -125,7 +130,7 @@ public final class TombstonePayload {
                 /* expiry= */ null);
     }
 
-    private static byte[] write(
+    private static byte[] encode(
             Tombstone tombstone,
             PartitionKey key,
             @Nullable String user,

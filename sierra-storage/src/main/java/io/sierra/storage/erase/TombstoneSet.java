@@ -44,16 +44,16 @@ public final class TombstoneSet {
     public interface Overflow {
         boolean isEmpty();
 
-        boolean hasExpiries();
+        boolean hasExpiryTombstones();
 
-        /** See {@link TombstoneSet#erase}. */
-        boolean erases(FrameReader event);
+        /** See {@link TombstoneSet#isErased}. */
+        boolean isErased(FrameReader event);
 
-        /** See {@link TombstoneSet#expire(FrameReader, long)}. */
-        boolean expires(FrameReader event, long watermark);
+        /** See {@link TombstoneSet#isExpired(FrameReader, long)}. */
+        boolean isExpired(FrameReader event, long watermark);
 
-        /** See {@link TombstoneSet#mayExpire}. */
-        boolean mayExpire(StreamId stream, int partitionId);
+        /** See {@link TombstoneSet#mayHaveExpiredEvents}. */
+        boolean mayHaveExpiredEvents(StreamId stream, int partitionId);
 
         /** Returns the streams that have a trim, or a few hundred of them if there are more. */
         Set<StreamId> trimmedStreams();
@@ -63,12 +63,12 @@ public final class TombstoneSet {
     }
 
     /** Makes further tombstones part of this set. Call before the set is shared. */
-    public void include(Overflow further) {
+    public void setOverflow(Overflow further) {
         overflow = further;
     }
 
     /** Announces a tombstone that was added to the {@link Overflow}, as {@link #add} would. */
-    public synchronized void onOverflow(Tombstone tombstone) {
+    public synchronized void onAddedToOverflow(Tombstone tombstone) {
         added++;
         onAdded.accept(tombstone);
     }
@@ -80,7 +80,7 @@ public final class TombstoneSet {
     }
 
     /** Sets the action that runs after a tombstone was added. Call before the set is shared. */
-    public void onAdded(Consumer<Tombstone> action) {
+    public void setAddListener(Consumer<Tombstone> action) {
         onAdded = action;
     }
 
@@ -89,12 +89,12 @@ public final class TombstoneSet {
     }
 
     /** Returns the number of tombstones in the heap. */
-    public int count() {
+    public int inMemoryCount() {
         return count;
     }
 
     /** Returns how many tombstones were ever added, which lets callers detect additions. */
-    public int added() {
+    public int totalAddedCount() {
         return added;
     }
 
@@ -109,7 +109,7 @@ public final class TombstoneSet {
                                     .putIfAbsent(tombstone.number(), tombstone)
                             == null;
         }
-        for (Tombstone part : erasure.byStream()) {
+        for (Tombstone part : erasure.splitByStream()) {
             isNew |= indexFor(part).add(part);
         }
         if (isNew) {
@@ -125,7 +125,7 @@ public final class TombstoneSet {
      * tombstone. Must be called before {@link #add}. A tombstone without a position applies to all
      * reads.
      */
-    public void notePosition(Tombstone tombstone, long sequence) {
+    public void recordPosition(Tombstone tombstone, long sequence) {
         if (tombstone.expiry() != null) {
             numbersBySequence
                     .computeIfAbsent(tombstone.partitionId(), _ -> new ConcurrentSkipListMap<>())
@@ -156,7 +156,7 @@ public final class TombstoneSet {
                 prefixes.remove(erasure.partitionId());
             }
         }
-        for (Tombstone part : erasure.byStream()) {
+        for (Tombstone part : erasure.splitByStream()) {
             isFound |= indexFor(part).remove(part);
         }
         if (isFound) {
@@ -166,17 +166,17 @@ public final class TombstoneSet {
     }
 
     /** Returns true if a tombstone erases or expires the reader's current event. */
-    public boolean concern(FrameReader event) {
-        return erase(event) || expire(event);
+    public boolean covers(FrameReader event) {
+        return isErased(event) || isExpired(event);
     }
 
     /** Returns true if a tombstone erases the event. An erased event keeps its position. */
-    public boolean erase(FrameReader event) {
+    public boolean isErased(FrameReader event) {
         if (erasesInHeap(event)) {
             return true;
         }
         Overflow further = usedOverflow();
-        return further != null && further.erases(event);
+        return further != null && further.isErased(event);
     }
 
     private boolean erasesInHeap(FrameReader event) {
@@ -191,18 +191,18 @@ public final class TombstoneSet {
     }
 
     /** Returns true if a tombstone expires the event. */
-    public boolean expire(FrameReader event) {
+    public boolean isExpired(FrameReader event) {
         return expireBelow(event, Long.MAX_VALUE) || expiresInOverflow(event, Long.MAX_VALUE);
     }
 
     /** Returns true if a tombstone below the given watermark expires the event. */
-    public boolean expire(FrameReader event, long watermark) {
+    public boolean isExpired(FrameReader event, long watermark) {
         return expiresInHeap(event, watermark) || expiresInOverflow(event, watermark);
     }
 
     private boolean expiresInOverflow(FrameReader event, long watermark) {
         Overflow further = usedOverflow();
-        return further != null && further.expires(event, watermark);
+        return further != null && further.isExpired(event, watermark);
     }
 
     private boolean expiresInHeap(FrameReader event, long watermark) {
@@ -239,23 +239,23 @@ public final class TombstoneSet {
     }
 
     /** Returns true if a tombstone may expire events of the stream. */
-    public boolean mayExpire(StreamId stream, int partitionId) {
+    public boolean mayHaveExpiredEvents(StreamId stream, int partitionId) {
         if (trimmed.has(stream)
                 || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
                         .anyMatch(tombstone -> tombstone.covers(stream))) {
             return true;
         }
         Overflow further = usedOverflow();
-        return further != null && further.mayExpire(stream, partitionId);
+        return further != null && further.mayHaveExpiredEvents(stream, partitionId);
     }
 
     /** Returns true if any tombstone expires events. */
-    public boolean hasExpiries() {
+    public boolean hasExpiryTombstones() {
         if (!trimmed.isEmpty() || !prefixes.isEmpty()) {
             return true;
         }
         Overflow further = usedOverflow();
-        return further != null && further.hasExpiries();
+        return further != null && further.hasExpiryTombstones();
     }
 
     /** Returns up to {@code limit} streams that have a trim tombstone. */
@@ -285,14 +285,14 @@ public final class TombstoneSet {
     }
 
     /** Returns true if a tombstone changes any event in the frame. Rewinds the reader's events. */
-    public boolean concernAny(FrameReader frame) {
+    public boolean coversAnyEvent(FrameReader frame) {
         boolean isFound = false;
         if (!isEmpty() && frame.kind().hasEvents()) {
             frame.rewindEvents();
             while (!isFound && frame.nextEvent()) {
                 isFound =
-                        (!frame.isErased() && erase(frame))
-                                || (!frame.isExpired() && expire(frame));
+                        (!frame.isErased() && isErased(frame))
+                                || (!frame.isExpired() && isExpired(frame));
             }
             frame.rewindEvents();
         }

@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Caches in {@code gaps.txt} the ranges of lost events (gaps) that {@link AcceptedDataLossFinder}
  * has found in a bucket's sealed segments, so that they need not be read again. A segment's line
- * holds its number, the {@linkplain Device#versionOf version} of its file, and a partition, first
- * sequence and end for each gap. A line applies only to that version, so a stale or copied file is
- * harmless. Not thread-safe.
+ * holds its number, the {@linkplain Device#modificationStampOf version} of its file, and a
+ * partition, first sequence and end for each gap. A line applies only to that version, so a stale
+ * or copied file is harmless. Not thread-safe.
  */
 final class AcceptedDataLossCache {
     private static final Logger LOG = LoggerFactory.getLogger(AcceptedDataLossCache.class);
@@ -46,7 +46,9 @@ final class AcceptedDataLossCache {
             byte[] file =
                     device.exists(record.path) ? AtomicFile.read(device, record.path) : new byte[0];
             if (file.length > 0 && ChecksummedFile.hasChecksum(file)) {
-                new String(ChecksummedFile.verified(file), UTF_8).lines().forEach(record::parse);
+                new String(ChecksummedFile.verifyAndStrip(file), UTF_8)
+                        .lines()
+                        .forEach(record::parse);
             }
         } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
             LOG.warn("{} is ignored: {}", device.describe(record.path), e.toString());

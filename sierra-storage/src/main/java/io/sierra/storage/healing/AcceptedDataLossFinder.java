@@ -56,11 +56,12 @@ final class AcceptedDataLossFinder {
     /** Adds the gaps of the current segment. Returns true if that required reading the segment. */
     private boolean addSealedSegment(HealableBucket bucket, AcceptedDataLossCache known)
             throws IOException {
-        String path = bucket.segment(segment).dataFile();
+        String path = bucket.segmentId(segment).dataFile();
         if (!bucket.device().exists(path)) {
             return false;
         }
-        long version = bucket.device().versionOf(path); // first, in case the file is replaced
+        long version =
+                bucket.device().modificationStampOf(path); // first, in case the file is replaced
         Map<Integer, SequenceSet> recorded = known.gapsIn(segment, version);
         if (recorded != null) {
             add(recorded);
@@ -79,14 +80,14 @@ final class AcceptedDataLossFinder {
 
     private Scan read(HealableBucket bucket, long start, long end) throws IOException {
         Map<Integer, SequenceSet> found = new TreeMap<>();
-        if (bucket.isMissing(segment)) {
+        if (bucket.isSegmentMissing(segment)) {
             return new Scan(found, /* isIntact= */ false);
         }
         boolean isIntact = true;
-        SegmentId id = bucket.segment(segment);
+        SegmentId id = bucket.segmentId(segment);
         try (ValidFrameFinder search =
                 new ValidFrameFinder(id, bucket.device().openForReading(id.dataFile()))) {
-            FrameWalk frames = FrameWalk.upTo(search, end).from(start);
+            FrameWalk frames = FrameWalk.upTo(search, end).startingAt(start);
             while (frames.nextIfValid()) {
                 addIfLost(frames.frame(), found);
             }
@@ -99,7 +100,7 @@ final class AcceptedDataLossFinder {
     }
 
     private static void addIfLost(FrameReader frame, Map<Integer, SequenceSet> found) {
-        if (frame.isLoss() && frame.firstSequence() < frame.endSequence()) {
+        if (frame.isAcceptedLoss() && frame.firstSequence() < frame.endSequence()) {
             found.merge(
                     frame.partitionId(),
                     SequenceSet.of(frame.firstSequence(), frame.endSequence()),

@@ -91,7 +91,7 @@ final class BucketHealer {
             return false;
         }
         HealableBucket bucket = HealableBucket.of(source);
-        if (bucket == null || source.removal() != null) {
+        if (bucket == null || source.activePartitionRemoval() != null) {
             return false;
         }
         if (bucket.store().failure() != null) {
@@ -168,22 +168,22 @@ final class BucketHealer {
         patchesOpenSegment = patchableSegment == open;
         bucket.setRollPolicy(rollPolicy());
         for (int id : bucket.partitionIds()) {
-            int failures = bucket.failuresOf(id);
-            String damage = bucket.store().damageOf(id);
-            if (damage == null || failures == handledFailureCounts.getOrDefault(id, 0)) {
+            int failures = bucket.failureCountOf(id);
+            String corruption = bucket.store().corruptionOf(id);
+            if (corruption == null || failures == handledFailureCounts.getOrDefault(id, 0)) {
                 continue;
             }
             // A corrupt sealed segment is healed even if the partition itself cannot come back
             // online. With that segment intact, an operator's repair can succeed.
-            int named = SegmentId.numberInText(damage);
+            int named = SegmentId.findSegmentNumberIn(corruption);
             if (named >= 0 && named < open) {
-                tasks.confirm(named, List.of(id), damage);
+                tasks.confirm(named, List.of(id), corruption);
             }
             if (!isUnhealable(bucket, id)) {
-                if (named == open || bucket.hasUnknownEnd(id)) {
-                    tasks.confirm(open, List.of(id), damage);
+                if (named == open || bucket.hasUnknownLogEnd(id)) {
+                    tasks.confirm(open, List.of(id), corruption);
                 }
-                var _ = scheduleReindexing(bucket, id, damage);
+                var _ = scheduleReindexing(bucket, id, corruption);
             }
             handledFailureCounts.put(id, failures);
         }
@@ -207,28 +207,28 @@ final class BucketHealer {
      * marks a partition as corrupt, the loss lies in an earlier segment.
      */
     private boolean canRestoreLogEnds(HealableBucket bucket, int open) throws IOException {
-        if (source.corruptionRecord().areLost()
-                || bucket.partitionIds().stream().noneMatch(bucket::hasUnknownEnd)) {
+        if (source.corruptionRecord().isUnparsable()
+                || bucket.partitionIds().stream().noneMatch(bucket::hasUnknownLogEnd)) {
             return false;
         }
         List<SegmentCheckpoint.Position> checkpoint = bucket.checkpointOf(open);
         return checkpoint != null
-                && checkpoint.stream().noneMatch(SegmentCheckpoint.Position::damaged);
+                && checkpoint.stream().noneMatch(SegmentCheckpoint.Position::corrupted);
     }
 
     private boolean isUnhealable(HealableBucket bucket, int partitionId) {
-        return bucket.hasUnknownEnd(partitionId) && !patchesOpenSegment;
+        return bucket.hasUnknownLogEnd(partitionId) && !patchesOpenSegment;
     }
 
     /** Returns true if the indexes lack events of the partition. */
-    private boolean scheduleReindexing(HealableBucket bucket, int partitionId, String damage)
+    private boolean scheduleReindexing(HealableBucket bucket, int partitionId, String corruption)
             throws IOException {
         Set<Integer> segments = IncompleteIndexFinder.of(bucket, partitionId);
         if (patchesOpenSegment) {
             segments.remove(bucket.openSegment().number()); // the reopening reindexes that segment
         }
         for (int segment : segments) {
-            tasks.confirm(segment, List.of(partitionId), damage).isIndexStale = true;
+            tasks.confirm(segment, List.of(partitionId), corruption).isIndexStale = true;
         }
         return !segments.isEmpty();
     }
@@ -254,9 +254,9 @@ final class BucketHealer {
         nextReopeningMillis =
                 context.now() + (hasRewritten ? RETRY_MILLIS : context.options().maxRetryMillis());
         for (int id : healed.keySet()) {
-            if (bucket.failuresOf(id) > 0
+            if (bucket.failureCountOf(id) > 0
                     && scheduleReindexing(
-                            bucket, id, Objects.requireNonNull(bucket.store().damageOf(id)))) {
+                            bucket, id, Objects.requireNonNull(bucket.store().corruptionOf(id)))) {
                 return;
             }
         }
@@ -282,7 +282,7 @@ final class BucketHealer {
     private Map<Integer, Integer> healedPartitions(HealableBucket bucket) {
         Map<Integer, Integer> healed = new TreeMap<>();
         for (int id : bucket.partitionIds()) {
-            if (bucket.store().damageOf(id) != null
+            if (bucket.store().corruptionOf(id) != null
                     && !isUnhealable(bucket, id)
                     && tasks.all().stream()
                             .noneMatch(task ->
@@ -365,7 +365,7 @@ final class BucketHealer {
                     bucket.partitionIds().stream()
                             .filter(id ->
                                     lacksDonor
-                                            ? bucket.hasUnknownEnd(id)
+                                            ? bucket.hasUnknownLogEnd(id)
                                             : isUnhealable(bucket, id))
                             .toList();
             if (!unhealable.isEmpty()) {
@@ -379,7 +379,8 @@ final class BucketHealer {
                                 Remedy.REPLACE_NODE,
                                 HealingTask.describe(
                                         "the end of the log is unknown",
-                                        String.valueOf(source.damageOf(unhealable.getFirst())))));
+                                        String.valueOf(
+                                                source.corruptionOf(unhealable.getFirst())))));
             }
         }
         return new HealingStatus(healedSegments, problems);

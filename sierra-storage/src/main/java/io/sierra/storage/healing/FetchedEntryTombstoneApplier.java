@@ -51,7 +51,7 @@ final class FetchedEntryTombstoneApplier {
         List<EncodedEntry> entries = new ArrayList<>();
         for (EncodedEntry entry : reply.entries()) {
             FrameReader frame = entry.reader();
-            boolean isErasable = frame.kind().hasEvents() && Tombstone.in(frame) == null;
+            boolean isErasable = frame.kind().hasEvents() && Tombstone.readFrom(frame) == null;
             if (isErasable) {
                 load(
                         reply.firstUncompactedTombstone(),
@@ -63,9 +63,9 @@ final class FetchedEntryTombstoneApplier {
     }
 
     private EncodedEntry apply(EncodedEntry entry, FrameReader frame) {
-        if (SegmentEraser.isAllExpired(frame, compacted::expire)) {
+        if (SegmentEraser.isAllExpired(frame, compacted::isExpired)) {
             // Compaction will not apply these tombstones again, so healing creates the expired run.
-            return EncodedEntry.ofGone(
+            return EncodedEntry.ofExpiredRange(
                     new LostEntries(
                             partitionId,
                             frame.logIndex(),
@@ -73,18 +73,18 @@ final class FetchedEntryTombstoneApplier {
                             frame.term(),
                             frame.firstSequence(),
                             frame.endSequence(),
-                            frame.chain(),
+                            frame.chainDigest(),
                             frame.digest(),
-                            GoneFramePlanner.versionsOf(frame)));
+                            GoneFramePlanner.lastStreamVersionsOf(frame)));
         }
         TombstoneSet pending = bucket.pendingTombstones();
-        if (!compacted.concernAny(frame) && !pending.concernAny(frame)) {
+        if (!compacted.coversAnyEvent(frame) && !pending.coversAnyEvent(frame)) {
             return entry;
         }
-        return eraser.copyWithout(
+        return eraser.copyErased(
                 frame,
-                event -> compacted.erase(event) || pending.erase(event),
-                event -> compacted.expire(event) || pending.expire(event));
+                event -> compacted.isErased(event) || pending.isErased(event),
+                event -> compacted.isExpired(event) || pending.isExpired(event));
     }
 
     private void load(long first, long end) throws IOException {
@@ -144,7 +144,7 @@ final class FetchedEntryTombstoneApplier {
                             .scanStream(
                                     partitionId,
                                     Tombstone.STREAM,
-                                    Tombstone.keyOf(partitionId),
+                                    Tombstone.partitionKeyOf(partitionId),
                                     range,
                                     /* count= */ Long.MAX_VALUE,
                                     /* watermark= */ Long.MAX_VALUE,

@@ -49,7 +49,7 @@ final class HashChainFragment {
         return checkpoint.stream()
                 .filter(position -> position.partitionId() == partitionId)
                 .findFirst()
-                .orElse(Position.none(partitionId));
+                .orElse(Position.empty(partitionId));
     }
 
     boolean isContinuedBy(FrameReader entry) {
@@ -75,7 +75,7 @@ final class HashChainFragment {
     }
 
     boolean has(long logIndex) {
-        return offsets.has(logIndex);
+        return offsets.contains(logIndex);
     }
 
     long offsetOf(long logIndex) {

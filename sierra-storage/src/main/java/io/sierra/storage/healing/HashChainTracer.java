@@ -200,15 +200,15 @@ final class HashChainTracer {
         if (entry.logIndex() == entry.lastLogIndex()) {
             return entry;
         }
-        LostEntries run = entry.run();
+        LostEntries run = entry.decodeRange();
         Position intact = frames.lastWithin(run, offset);
         for (int i = 0; intact == null && i < predecessors.size(); i++) {
             intact = predecessors.get(i).lastWithin(run, Long.MAX_VALUE);
         }
         return intact == null
                 ? entry
-                : EncodedEntry.ofGone(
-                        run.from(
+                : EncodedEntry.ofExpiredRange(
+                        run.suffixFrom(
                                 intact.lastLogIndex() + 1, intact.nextSequence(), intact.digest()));
     }
 

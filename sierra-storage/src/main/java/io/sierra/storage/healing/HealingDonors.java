@@ -32,7 +32,7 @@ public interface HealingDonors {
     List<Integer> nodesFor(int partitionId) throws IOException;
 
     /** Returns true if the other replicas of a partition cannot form a quorum now. */
-    default boolean lackQuorum(int partitionId) {
+    default boolean isQuorumUnavailable(int partitionId) {
         return false;
     }
 

@@ -44,28 +44,28 @@ public final class HealingEntryDonor {
     }
 
     /** Answers a request for an existing partition. Throws if the files are unavailable. */
-    public HealingDonors.Reply supply(HealingDonors.Request request) throws IOException {
+    public HealingDonors.Reply handleFetch(HealingDonors.Request request) throws IOException {
         Bucket bucket = buckets.get(request.partitionId() % buckets.size());
         while (true) {
             Bucket.State before = bucket.state();
             try {
-                return supply(HealableBucket.of(bucket), request);
+                return handleFetch(HealableBucket.of(bucket), request);
             } catch (IOException e) {
-                if (!bucket.isSwappedSince(before)) { // else healing has reopened the bucket
+                if (!bucket.wasReopenedSince(before)) { // else healing has reopened the bucket
                     throw e;
                 }
             }
         }
     }
 
-    private HealingDonors.Reply supply(
+    private HealingDonors.Reply handleFetch(
             @Nullable HealableBucket bucket, HealingDonors.Request request) throws IOException {
         int partitionId = request.partitionId();
         if (bucket == null) {
             throw new IOException("the bucket is not open");
         }
         long firstUncompacted = bucket.firstUncompactedTombstone(partitionId);
-        if (firstUncompacted > 0 && bucket.store().replicatedLogs().mayHaveLoss(partitionId)) {
+        if (firstUncompacted > 0 && bucket.store().replicatedLogs().mayHaveDataLoss(partitionId)) {
             firstUncompacted =
                     FetchedEntryTombstoneApplier.read(
                             bucket, partitionId, 0, firstUncompacted, _ -> {});
@@ -149,7 +149,7 @@ public final class HealingEntryDonor {
                 checkpoint == null
                         ? null
                         : HashChainFragment.positionIn(checkpoint, request.partitionId());
-        return start == null || start.damaged() ? null : start;
+        return start == null || start.corrupted() ? null : start;
     }
 
     private List<EncodedEntry> read(
@@ -165,7 +165,7 @@ public final class HealingEntryDonor {
                     && index >= request.firstIndex()
                     && bytes < REPLY_BYTES) {
                 FrameReader frame = frames.read(fragment, index);
-                if (frame.isLoss()) {
+                if (frame.isAcceptedLoss()) {
                     break;
                 }
                 index = frame.logIndex() - 1;
@@ -204,8 +204,8 @@ public final class HealingEntryDonor {
      * the padding of an erased entry.
      */
     private EncodedEntry withoutErased(FrameReader frame, TombstoneSet tombstones) {
-        return frame.kind() == FrameKind.ERASED || tombstones.concernAny(frame)
-                ? eraser.copyWithout(frame, tombstones::erase, tombstones::expire)
+        return frame.kind() == FrameKind.ERASED || tombstones.coversAnyEvent(frame)
+                ? eraser.copyErased(frame, tombstones::isErased, tombstones::isExpired)
                 : EncodedEntry.copyOf(frame);
     }
 }

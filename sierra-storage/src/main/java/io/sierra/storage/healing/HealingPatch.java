@@ -83,7 +83,7 @@ final class HealingPatch {
         this.isSealed = isSealed;
         this.boundary = boundary;
         this.spool = spool;
-        this.allocator = new ReplacementEntryPlacer(scan.damage());
+        this.allocator = new ReplacementEntryPlacer(scan.corruptRanges());
         this.capacityBytes =
                 allocator.ranges().stream()
                         .mapToLong(ReplacementEntryPlacer.Range::freeBytes)
@@ -123,10 +123,10 @@ final class HealingPatch {
             spool(entry, bounds);
             return;
         }
-        LostEntries run = withOnlyLastVersions(entry.run());
+        LostEntries run = withOnlyLastVersions(entry.decodeRange());
         if (pendingRun != null && canMerge(run, pendingRun.run)) {
             run =
-                    run.upTo(
+                    run.withEnd(
                             pendingRun.run.lastLogIndex(),
                             pendingRun.run.endSequence(),
                             pendingRun.run.digest());
@@ -139,7 +139,7 @@ final class HealingPatch {
     private LostEntries withOnlyLastVersions(LostEntries run) throws IOException {
         List<LostEntries.Versions> needed = new ArrayList<>();
         for (LostEntries.Versions version : run.versions()) {
-            if (bucket.isLastVersion(version)) {
+            if (bucket.isLastStreamVersion(version)) {
                 needed.add(version);
             }
         }
@@ -160,7 +160,7 @@ final class HealingPatch {
 
     private void flushRun() throws IOException {
         if (pendingRun != null) {
-            spool(EncodedEntry.ofGone(pendingRun.run), pendingRun.bounds);
+            spool(EncodedEntry.ofExpiredRange(pendingRun.run), pendingRun.bounds);
             pendingRun = null;
         }
     }
@@ -193,8 +193,8 @@ final class HealingPatch {
     }
 
     private long offsetOfHeader(EncodedEntry entry) {
-        for (CorruptRange range : scan.damage().reversed()) {
-            CorruptRange.Header header = range.entry();
+        for (CorruptRange range : scan.corruptRanges().reversed()) {
+            CorruptRange.Header header = range.entryHeader();
             if (header != null
                     && header.partitionId() == entry.partitionId()
                     && header.lastLogIndex() == entry.lastLogIndex()) {
@@ -301,7 +301,8 @@ final class HealingPatch {
         range.usedBytes -= entry.lengthBytes();
         // In a sealed segment, the next checkpoint proves that the earlier entries are committed.
         // The open segment has no such proof, so its fetched entries get the watermark 0.
-        encoder.restamp(frame, 0, stamp(range.end, isSealed ? entry.firstSequence() : 0));
+        encoder.updateStampAndChecksums(
+                frame, 0, stamp(range.end, isSealed ? entry.firstSequence() : 0));
         target.write(frame, range.end);
     }
 

@@ -79,7 +79,7 @@ final class HealingStateFile {
         }
         List<Integer> offline =
                 bucket.partitionIds().stream()
-                        .filter(id -> bucket.store().damageOf(id) != null)
+                        .filter(id -> bucket.store().corruptionOf(id) != null)
                         .toList();
         write(Contents.assumed(offline, bucket.openSegment().number()));
     }
@@ -122,7 +122,7 @@ final class HealingStateFile {
         if (before == null) {
             before =
                     Contents.assumed(
-                            store.damageNotes(bucketId).keySet(),
+                            store.corruptionByPartition(bucketId).keySet(),
                             store.segments(bucketId).size() - 1);
         }
         Map<Integer, List<Integer>> segments = new TreeMap<>(before.segments);
@@ -179,7 +179,7 @@ final class HealingStateFile {
     }
 
     private void write(Contents changed) throws IOException {
-        device.requireLock();
+        device.requireLockHeld();
         ChecksummedFile.write(device, path, Json.MAPPER.writeValueAsBytes(changed));
         contents = changed;
     }

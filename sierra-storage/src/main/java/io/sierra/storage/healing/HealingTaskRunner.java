@@ -55,18 +55,18 @@ final class HealingTaskRunner {
         switch (task.stage) {
             case SUSPECTED, RECHECKING, CONFIRMED -> {
                 if (!task.isConfirmed() || prepareRewrite(task)) {
-                    bucket.withLock(
+                    bucket.withSegmentLock(
                             task.segment, context.isCancelled(), () -> checkAndRewrite(task));
                 }
             }
             case FILE_HEALED -> {
                 if (task.isIndexStale) {
-                    bucket.index().renew(task.segment);
+                    bucket.index().reindexAfterCompaction(task.segment);
                 }
                 task.advanceTo(Stage.INDEX_HEALED);
             }
             case INDEX_HEALED -> {
-                if (!task.isIndexStale || bucket.index().refreshRunOf(task.segment)) {
+                if (!task.isIndexStale || bucket.index().rewriteMergedIndexOf(task.segment)) {
                     task.advanceTo(Stage.READY);
                 }
             }
@@ -81,18 +81,18 @@ final class HealingTaskRunner {
     private boolean prepareRewrite(HealingTask task) throws IOException {
         BucketStore store = bucket.store();
         boolean isOpen = task.segment == bucket.openSegment().number();
-        if (task.segment < store.indexedSegments() || (isOpen && patchesOpenSegment)) {
+        if (task.segment < store.indexedSegmentCount() || (isOpen && patchesOpenSegment)) {
             return true;
         }
         if (isOpen) {
-            store.endSegmentSoon(task.segment);
-            if (bucket.corruptUncommittedEntry() != null) {
+            store.requestSegmentRoll(task.segment);
+            if (bucket.describeCorruptUncommittedEntry() != null) {
                 throw new HealingException(Remedy.REPLACE_NODE, "an uncommitted entry is corrupt");
             }
         }
         String obstacle =
                 store.readOnlyReason() == null
-                        ? bucket.index().sealingError()
+                        ? bucket.index().lastFlushError()
                         : store.readOnlyReason();
         if (obstacle != null) {
             throw new IOException("the segment cannot be sealed: " + obstacle);
@@ -190,7 +190,7 @@ final class HealingTaskRunner {
         if (suggestsFailingDisk && !isNeededForQuorum()) {
             requireBelowLimits(task);
         }
-        bucket.requireReplaceable(task.segment);
+        bucket.requireSegmentReplaceable(task.segment);
         deleteTemporaryFiles(bucket, tasks);
         try {
             SegmentHealer.Copy copy =
@@ -217,7 +217,7 @@ final class HealingTaskRunner {
                         new BucketReopener.HealedCopy(copy.path(), task.segment, scan.dataEnd());
                 task.advanceTo(Stage.READY);
             } else {
-                bucket.replace(task.segment, copy.path());
+                bucket.replaceSegment(task.segment, copy.path());
                 onFileHealed(task, successor);
             }
         } finally {
@@ -238,7 +238,7 @@ final class HealingTaskRunner {
         } catch (IOException e) {
             if (e instanceof HealingException
                     || e instanceof StorageUnavailableException
-                    || !bucket.hasSpace(0)) {
+                    || !bucket.hasDiskSpace(0)) {
                 tasks.log().restoreRewrites(before);
             }
             throw e;
@@ -252,7 +252,8 @@ final class HealingTaskRunner {
     private boolean isNeededForQuorum() {
         return bucket.partitionIds().stream()
                 .anyMatch(id ->
-                        bucket.store().damageOf(id) != null && context.donors().lackQuorum(id));
+                        bucket.store().corruptionOf(id) != null
+                                && context.donors().isQuorumUnavailable(id));
     }
 
     private void requireBelowLimits(HealingTask task) throws HealingException {

@@ -38,7 +38,7 @@ final class HealingTaskSet {
                                                 .formatted(
                                                         bucket.device()
                                                                 .describe(
-                                                                        bucket.segment(segment)
+                                                                        bucket.segmentId(segment)
                                                                                 .dataFile())));
                         task.isIndexStale = true;
                         task.isCatalogueStale = true;

@@ -25,7 +25,7 @@ final class IncompleteIndexFinder {
         Set<Integer> segments = new TreeSet<>();
         FoundEvent found = new FoundEvent();
         int laterSegment = bucket.openSegment().number();
-        long end = bucket.store().watermark(partitionId).end();
+        long end = bucket.store().watermark(partitionId).endSequence();
         while (end > 0) {
             long last = bucket.index().lastSequenceUpTo(partitionId, end - 1, found);
             int segment = last < 0 ? 0 : FrameLocation.segmentNumber(found.location());
@@ -37,7 +37,7 @@ final class IncompleteIndexFinder {
                 }
             }
             laterSegment = segment;
-            end = last < 0 ? 0 : found.firstInSegment();
+            end = last < 0 ? 0 : found.firstNumberInSegment();
         }
         return segments;
     }
@@ -48,13 +48,13 @@ final class IncompleteIndexFinder {
      */
     private static boolean isRunUpTo(HealableBucket bucket, long location, long end)
             throws IOException {
-        if (bucket.isMissing(FrameLocation.segmentNumber(location))) {
+        if (bucket.isSegmentMissing(FrameLocation.segmentNumber(location))) {
             return false;
         }
         try (FrameCursor cursor = bucket.store().reader().cursor()) {
             return MappedPageGuard.read(() -> {
                 FrameReader frame = cursor.moveToHeader(location);
-                return frame != null && frame.kind().isHole() && frame.endSequence() >= end;
+                return frame != null && frame.kind().isGapMarker() && frame.endSequence() >= end;
             });
         } catch (CorruptSegmentException _) {
             return false;

@@ -48,7 +48,7 @@ public final class IntactEventFinder {
      *
      * @return the lost sequences by partition id, or null if the search is incomplete
      */
-    public @Nullable Map<Integer, SequenceSet> findGaps() throws IOException {
+    public @Nullable Map<Integer, SequenceSet> findLostSequences() throws IOException {
         Map<Integer, SequenceSet> all = new TreeMap<>();
         boolean isComplete = true;
         for (Bucket bucket : buckets) {
@@ -66,7 +66,7 @@ public final class IntactEventFinder {
      * Returns the position after the last intact entry of an offline partition, even if that entry
      * follows corruption. Returns null if the bucket is not open, so that its files are unknown.
      */
-    public @Nullable Position intactEndOf(int partitionId) throws IOException {
+    public @Nullable Position endOfIntactEntries(int partitionId) throws IOException {
         HealableBucket bucket = HealableBucket.of(buckets.get(partitionId % buckets.size()));
         if (bucket == null) {
             return null;
@@ -78,14 +78,14 @@ public final class IntactEventFinder {
         return ends.get(partitionId);
     }
 
-    /** Makes {@link #intactEndOf} read the files again, which may have received entries. */
-    public void forgetIntactEnds() {
+    /** Makes {@link #endOfIntactEntries} read the files again, which may have received entries. */
+    public void clearCachedEnds() {
         byBucket.values().forEach(findings -> findings.intactEnds.clear());
     }
 
     private static Map<Integer, Position> findIntactEnds(HealableBucket bucket) throws IOException {
         Set<Integer> wanted = new HashSet<>(bucket.partitionIds());
-        wanted.removeIf(id -> bucket.store().damageOf(id) == null);
+        wanted.removeIf(id -> bucket.store().corruptionOf(id) == null);
         Map<Integer, Position> ends = new HashMap<>();
         for (int number = bucket.openSegment().number();
                 number >= 0 && ends.size() < wanted.size();
@@ -93,7 +93,7 @@ public final class IntactEventFinder {
             SegmentCorruptionScan scan = SegmentCorruptionScan.of(bucket, number);
             wanted.forEach(id -> ends.computeIfAbsent(id, _ -> intactEndIn(scan, id)));
         }
-        wanted.forEach(id -> ends.putIfAbsent(id, Position.none(id)));
+        wanted.forEach(id -> ends.putIfAbsent(id, Position.empty(id)));
         return ends;
     }
 
@@ -106,6 +106,6 @@ public final class IntactEventFinder {
         List<Position> checkpoint = scan.checkpoint();
         Position start =
                 checkpoint == null ? null : HashChainFragment.positionIn(checkpoint, partitionId);
-        return start == null || start.damaged() ? null : start;
+        return start == null || start.corrupted() ? null : start;
     }
 }

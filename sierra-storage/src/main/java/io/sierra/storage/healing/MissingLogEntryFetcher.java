@@ -67,8 +67,9 @@ final class MissingLogEntryFetcher {
                                             end.nextSequence())));
         }
         return entry.kind() == FrameKind.GONE
-                ? EncodedEntry.ofGone(
-                        entry.run().upTo(end.lastLogIndex(), end.nextSequence(), end.digest()))
+                ? EncodedEntry.ofExpiredRange(
+                        entry.decodeRange()
+                                .withEnd(end.lastLogIndex(), end.nextSequence(), end.digest()))
                 : entry;
     }
 
@@ -78,13 +79,13 @@ final class MissingLogEntryFetcher {
      * digest for entry 7, so the terms are compared instead (rule X5).
      */
     private boolean endsAt(EncodedEntry entry, Position end) {
-        if (entry.partitionId() != partitionId || entry.isLoss()) {
+        if (entry.partitionId() != partitionId || entry.isAcceptedLoss()) {
             return false;
         }
         if (entry.logIndex() <= end.lastLogIndex() && end.lastLogIndex() < entry.lastLogIndex()) {
             return entry.term() == end.lastTerm()
                     && entry.firstSequence() < end.nextSequence()
-                    && end.nextSequence() < entry.run().endSequence();
+                    && end.nextSequence() < entry.decodeRange().endSequence();
         }
         return entry.term() <= end.lastTerm()
                 && HashChainFragment.isSame(HashChainFragment.positionAfter(entry.reader()), end);

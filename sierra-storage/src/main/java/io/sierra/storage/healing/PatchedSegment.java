@@ -19,11 +19,11 @@ final class PatchedSegment extends ForwardingFile {
     private final NavigableMap<Long, Long> patched = new TreeMap<>();
 
     /** Creates a view that leaves both files open. The patch must have the segment's length. */
-    PatchedSegment(DeviceFile patch, DeviceFile original, List<CorruptRange> damage) {
+    PatchedSegment(DeviceFile patch, DeviceFile original, List<CorruptRange> corruption) {
         super(patch);
         this.original = original;
         patched.put(0L, (long) SegmentHeader.LENGTH_BYTES);
-        damage.forEach(range -> patched.put(range.start(), range.end()));
+        corruption.forEach(range -> patched.put(range.start(), range.end()));
     }
 
     /** Never reads a corrupt range of the original, which may be a bad sector. */
@@ -52,7 +52,7 @@ final class PatchedSegment extends ForwardingFile {
     }
 
     @Override
-    public DeviceFile stored() {
+    public DeviceFile physicalFile() {
         return this;
     }
 

@@ -40,13 +40,13 @@ final class RandomAccessFrameReader implements AutoCloseable {
     FrameReader read(HashChainFragment fragment, long logIndex) throws IOException {
         long offset = fragment.offsetOf(logIndex);
         FrameReader frame = search().frame();
-        if (search().lookExactly(offset) != FrameReader.Verdict.VALID
+        if (search().validateWithoutReadAhead(offset) != FrameReader.Verdict.VALID
                 || !frame.kind().isLogEntry()
                 || frame.partitionId() != fragment.start().partitionId()
                 || logIndex < frame.logIndex()
                 || logIndex > frame.lastLogIndex()) {
             throw new CorruptSegmentException(
-                    "%s has changed at offset %d".formatted(frame.file(), offset));
+                    "%s has changed at offset %d".formatted(frame.fileName(), offset));
         }
         return frame;
     }
@@ -92,19 +92,19 @@ final class RandomAccessFrameReader implements AutoCloseable {
 
     /** Returns true if an entry has the intact header and the body checksum of a corrupt frame. */
     boolean isOriginalOf(CorruptRange corrupt, EncodedEntry entry) throws IOException {
-        if (search().look(corrupt.start()) == FrameReader.Verdict.NO_FRAME) {
+        if (search().validateAt(corrupt.start()) == FrameReader.Verdict.NO_FRAME) {
             return false;
         }
         FrameReader header = search().frame();
         ByteBuffer copy = ByteBuffer.wrap(entry.frame().clone()).order(ByteOrder.LITTLE_ENDIAN);
         new FrameEncoder()
-                .restamp(
+                .updateStampAndChecksums(
                         copy,
                         0,
                         new FrameStamp(
                                 scan.segment(),
                                 corrupt.start(),
-                                header.durableEnd(),
+                                header.durableEndOffset(),
                                 header.watermark()));
         return copy.getInt(FrameLayout.HEADER_CHECKSUM_OFFSET) == header.storedHeaderChecksum()
                 && copy.getInt(FrameLayout.BODY_CHECKSUM_OFFSET) == header.storedBodyChecksum();

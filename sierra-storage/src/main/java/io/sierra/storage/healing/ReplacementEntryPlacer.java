@@ -59,8 +59,8 @@ final class ReplacementEntryPlacer {
     /** By partition, and newest first within a partition. */
     private final List<Group> groups = new ArrayList<>();
 
-    ReplacementEntryPlacer(List<CorruptRange> damage) {
-        for (CorruptRange next : damage) {
+    ReplacementEntryPlacer(List<CorruptRange> corruption) {
+        for (CorruptRange next : corruption) {
             if (!ranges.isEmpty() && ranges.getLast().end == next.start()) {
                 ranges.getLast().end = next.end();
             } else {

@@ -30,7 +30,7 @@ final class SegmentCorruptionScan {
     private static final int MAX_RANGES = 4_096;
 
     private final SegmentId segment;
-    private final List<CorruptRange> damage = new ArrayList<>();
+    private final List<CorruptRange> corruption = new ArrayList<>();
     private final Map<Integer, List<HashChainFragment>> fragments = new HashMap<>();
     private @Nullable SegmentHeader header;
     private @Nullable List<Position> checkpoint;
@@ -52,13 +52,13 @@ final class SegmentCorruptionScan {
     static SegmentCorruptionScan of(
             HealableBucket bucket, int number, long dataEnd, boolean bypassesCache)
             throws IOException {
-        SegmentCorruptionScan scan = new SegmentCorruptionScan(bucket.segment(number));
+        SegmentCorruptionScan scan = new SegmentCorruptionScan(bucket.segmentId(number));
         Device device = bucket.device();
         String path = scan.segment.dataFile();
-        if (bucket.isMissing(number)) {
+        if (bucket.isSegmentMissing(number)) {
             scan.isMissing = true;
             scan.dataEnd = dataEnd;
-            scan.addDamage(
+            scan.addCorruption(
                     SegmentHeader.LENGTH_BYTES, dataEnd, device.describe(path) + " is missing");
             return scan;
         }
@@ -87,29 +87,29 @@ final class SegmentCorruptionScan {
 
     private void readHeader(ValidFrameFinder search, UUID storeId) throws IOException {
         FileWindow window = search.window();
-        String file = search.frame().file();
+        String file = search.frame().fileName();
         try {
-            if (!window.cover(0, SegmentHeader.LENGTH_BYTES)) {
+            if (!window.tryLoad(0, SegmentHeader.LENGTH_BYTES)) {
                 throw new CorruptSegmentException(file + ": the header is truncated");
             }
             SegmentHeader found =
                     SegmentHeader.decode(window.bytes().asByteBuffer(), segment, file);
-            if (!found.isOfStore(storeId)) {
+            if (!found.belongsToStore(storeId)) {
                 throw new CorruptSegmentException(file + " belongs to another store");
             }
             header = found;
         } catch (CorruptSegmentException e) {
-            String unreadable = window.problemIn(0, SegmentHeader.LENGTH_BYTES);
+            String unreadable = window.readErrorIn(0, SegmentHeader.LENGTH_BYTES);
             problem = unreadable == null ? e.getMessage() : unreadable;
         }
     }
 
     private void readFrames(FrameWalk frames, long knownEnd) throws IOException {
         Map<Integer, HashChainFragment> current = new HashMap<>();
-        while (damage.size() < MAX_RANGES && frames.next()) {
-            CorruptRange range = frames.damage();
+        while (corruption.size() < MAX_RANGES && frames.next()) {
+            CorruptRange range = frames.corruptRange();
             if (range != null) {
-                addDamage(range);
+                addCorruption(range);
                 current.clear();
             } else if (frames.frame().kind() == FrameKind.CHECKPOINT) {
                 checkpoint = frames.frame().checkpoint();
@@ -118,11 +118,11 @@ final class SegmentCorruptionScan {
             }
         }
         dataEnd = Math.max(knownEnd, frames.fileOffset());
-        if (damage.size() == MAX_RANGES && knownEnd == FrameWalk.UNKNOWN_END) {
-            dataEnd = FrameLayout.align(frames.search().lengthBytes());
+        if (corruption.size() == MAX_RANGES && knownEnd == FrameWalk.UNKNOWN_END) {
+            dataEnd = FrameLayout.align(frames.frameFinder().lengthBytes());
         }
         if (frames.fileOffset() < dataEnd) {
-            addDamage(frames.fileOffset(), dataEnd, damage.getLast().problem());
+            addCorruption(frames.fileOffset(), dataEnd, corruption.getLast().problem());
         }
     }
 
@@ -136,17 +136,17 @@ final class SegmentCorruptionScan {
             fragments.computeIfAbsent(entry.partitionId(), _ -> new ArrayList<>()).add(fragment);
         }
         if (entry.kind() == FrameKind.LOST) {
-            lostNumbers += entry.hole().numbers();
-            hasLoss |= entry.isLoss();
+            lostNumbers += entry.decodeRange().lostCount();
+            hasLoss |= entry.isAcceptedLoss();
         }
     }
 
-    private void addDamage(long start, long end, String description) {
-        addDamage(new CorruptRange(number(), start, end, description, /* header= */ null));
+    private void addCorruption(long start, long end, String description) {
+        addCorruption(new CorruptRange(number(), start, end, description, /* header= */ null));
     }
 
-    private void addDamage(CorruptRange range) {
-        damage.add(range);
+    private void addCorruption(CorruptRange range) {
+        corruption.add(range);
         problem = problem == null ? range.problem() : problem;
     }
 
@@ -164,12 +164,12 @@ final class SegmentCorruptionScan {
     }
 
     /** Returns the corrupt ranges after the header, in file order. */
-    List<CorruptRange> damage() {
-        return damage;
+    List<CorruptRange> corruptRanges() {
+        return corruption;
     }
 
     boolean isCorruptAt(long fileOffset) {
-        return damage.stream()
+        return corruption.stream()
                 .anyMatch(range -> range.start() <= fileOffset && fileOffset < range.end());
     }
 

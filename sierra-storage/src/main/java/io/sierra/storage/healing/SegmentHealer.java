@@ -80,7 +80,7 @@ final class SegmentHealer implements AutoCloseable {
     Set<Integer> incompletePartitions() throws IOException {
         Set<Integer> incomplete = new TreeSet<>();
         for (Position end : successor == null ? List.<Position>of() : successor.checkpoint) {
-            if (!end.damaged() && !isWhole(end)) {
+            if (!end.corrupted() && !isWhole(end)) {
                 incomplete.add(end.partitionId());
             }
         }
@@ -156,16 +156,16 @@ final class SegmentHealer implements AutoCloseable {
                     Remedy.REPLACE_NODE, "the open segment's checkpoint is corrupt");
         }
 
-        if (successor != null && successor.checkpoint.stream().anyMatch(Position::damaged)) {
+        if (successor != null && successor.checkpoint.stream().anyMatch(Position::corrupted)) {
             throw new HealingException(
                     Remedy.REPLACE_NODE, "the next segment does not record the end of every log");
         }
         long neededBytes =
                 scan.dataEnd()
-                        + scan.damage().stream()
+                        + scan.corruptRanges().stream()
                                 .mapToLong(range -> range.end() - range.start())
                                 .sum();
-        if (!bucket.hasSpace(neededBytes)) {
+        if (!bucket.hasDiskSpace(neededBytes)) {
             throw new HealingException(
                     Remedy.WAITING,
                     "the disk needs %d MiB of free space beyond its reserve"
@@ -178,8 +178,8 @@ final class SegmentHealer implements AutoCloseable {
             return HashChainFragment.positionIn(successor.checkpoint, partitionId);
         }
         List<HashChainFragment> intact = scan.fragmentsOf(partitionId);
-        for (CorruptRange range : scan.damage().reversed()) {
-            CorruptRange.Header header = range.entry();
+        for (CorruptRange range : scan.corruptRanges().reversed()) {
+            CorruptRange.Header header = range.entryHeader();
             if (header != null
                     && header.partitionId() == partitionId
                     && (intact.isEmpty() || intact.getLast().firstOffset() < range.start())) {
@@ -229,7 +229,7 @@ final class SegmentHealer implements AutoCloseable {
                         scan.number() == 0 ? 0 : previousDataEnd(chains, movedBytes));
         return scan.hasLoss()
                 ? rebuilt.withLossAcceptedAt(nowNanos(), scan.lostNumbers())
-                : rebuilt.withJumps(scan.lostNumbers());
+                : rebuilt.withSkippedSequences(scan.lostNumbers());
     }
 
     /**
@@ -274,17 +274,19 @@ final class SegmentHealer implements AutoCloseable {
         try (DeviceFile original =
                 scan.isMissing() ? null : device.openForReading(scan.segment().dataFile())) {
             boolean wasPacked =
-                    original != null && original.isPacked() && original.compression() == null;
+                    original != null && original.isPacked() && original.compressedSegment() == null;
             FormatFeatureGate features = bucket.files().features();
             boolean packs =
                     isSealed
                             && (wasPacked
-                                    || features.has(FormatFeatures.ERASURES)
-                                    || features.has(FormatFeatures.EXPIRED));
+                                    || features.isEnabled(FormatFeatures.ERASURES)
+                                    || features.isEnabled(FormatFeatures.EXPIRED));
             new SegmentEraser(scan.segment(), /* isErased= */ _ -> false, replaced::contains)
                     .rewrite(
                             new PatchedSegment(
-                                    patch, original == null ? patch : original, scan.damage()),
+                                    patch,
+                                    original == null ? patch : original,
+                                    scan.corruptRanges()),
                             scan.dataEnd(),
                             nowNanos(),
                             packs,
@@ -301,16 +303,16 @@ final class SegmentHealer implements AutoCloseable {
                         new ValidFrameFinder(scan.segment(), device.openUncachedForReading(path)),
                         scan.dataEnd())) {
             while (copy.nextIfValid()) {
-                walk.follow(copy.frame());
+                walk.replayFrame(copy.frame());
             }
             if (copy.fileOffset() != scan.dataEnd()) {
-                throw copy.search().problemAt(copy.fileOffset());
+                throw copy.frameFinder().corruptionErrorAt(copy.fileOffset());
             }
         }
         for (int id : bucket.partitionIds()) {
-            if (!walk.isWhole(id)
+            if (!walk.isIntact(id)
                     || (successor != null
-                            && !walk.fits(
+                            && !walk.isValidLogEnd(
                                     HashChainFragment.positionIn(successor.checkpoint, id)))) {
                 throw new HealingException(
                         Remedy.REPLACE_NODE,

@@ -45,20 +45,20 @@ public final class StoreHealer {
      * Returns true if a bucket's files or indexes still need work, even if its partitions are
      * online.
      */
-    public static boolean hasUnfinishedSegments(HealableBucket bucket) throws IOException {
+    public static boolean hasSegmentsToHeal(HealableBucket bucket) throws IOException {
         return HealingStateFile.hasUnfinishedSegments(bucket);
     }
 
     /** Makes a stopped replica heal segments after its next start, even those in cold storage. */
-    public static void healAtStartup(StoreFiles store, int bucketId, Set<Integer> segments)
-            throws IOException {
+    public static void scheduleHealingAtStartup(
+            StoreFiles store, int bucketId, Set<Integer> segments) throws IOException {
         if (!segments.isEmpty()) {
             HealingStateFile.addSegments(store, bucketId, segments);
         }
     }
 
     /** Schedules a check of a segment for corruption. */
-    public void suspect(int bucketId, int segmentNumber) {
+    public void scheduleCheck(int bucketId, int segmentNumber) {
         suspects.computeIfAbsent(bucketId, _ -> ConcurrentHashMap.newKeySet()).add(segmentNumber);
     }
 
@@ -169,11 +169,11 @@ public final class StoreHealer {
         List<Problem> problems = new ArrayList<>(status.problems());
         Remedy remedy = bucket.state() instanceof Bucket.Open ? Remedy.HEALING : Remedy.WAITING;
         for (int id : bucket.partitionIds()) {
-            String damage = bucket.damageOf(id);
-            if (damage != null
+            String corruption = bucket.corruptionOf(id);
+            if (corruption != null
                     && status.problems().stream()
                             .noneMatch(problem -> problem.partitionIds().contains(id))) {
-                problems.add(new Problem(bucket.bucketId(), List.of(id), remedy, damage));
+                problems.add(new Problem(bucket.bucketId(), List.of(id), remedy, corruption));
             }
         }
         return new HealingStatus(status.healedSegments(), problems);

@@ -23,7 +23,7 @@ abstract class AbstractPositionIndexCursor implements PositionIndexCursor {
     }
 
     @Override
-    public final long firstNumber() {
+    public final long firstVersionOrSequence() {
         return firstNumber;
     }
 
@@ -33,7 +33,7 @@ abstract class AbstractPositionIndexCursor implements PositionIndexCursor {
     }
 
     @Override
-    public final int count() {
+    public final int eventCount() {
         return count;
     }
 

@@ -8,7 +8,7 @@ public interface BackgroundExecutor {
     void schedule(Runnable task, long delayMillis);
 
     /** Returns true if another task is due and is queued behind the running task. */
-    default boolean isWaitedFor() {
+    default boolean hasWaitingTask() {
         return false;
     }
 }

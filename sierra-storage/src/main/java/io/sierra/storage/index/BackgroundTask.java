@@ -44,12 +44,12 @@ public final class BackgroundTask implements AutoCloseable {
     }
 
     /** Schedules the task to run now, unless a retry or a delayed run is already scheduled. */
-    public void request() {
+    public void schedule() {
         schedule(0);
     }
 
     /** Schedules the task to run after a delay, unless a run is already scheduled. */
-    public void requestAfter(long delayMillis) {
+    public void scheduleAfter(long delayMillis) {
         schedule(delayMillis);
     }
 

@@ -32,11 +32,11 @@ final class CoalescingPositionIndexCursor extends AbstractPositionIndexCursor {
             boolean follows =
                     parts.keyHigh() == keyHigh
                             && parts.keyLow() == keyLow
-                            && parts.firstNumber() == end;
+                            && parts.firstVersionOrSequence() == end;
             if (!follows) entries++;
             keyHigh = parts.keyHigh();
             keyLow = parts.keyLow();
-            end = parts.firstNumber() + parts.count();
+            end = parts.firstVersionOrSequence() + parts.eventCount();
         }
         return entries;
     }
@@ -46,7 +46,7 @@ final class CoalescingPositionIndexCursor extends AbstractPositionIndexCursor {
         if (!hasMore) return false;
         keyHigh = parts.keyHigh();
         keyLow = parts.keyLow();
-        firstNumber = parts.firstNumber();
+        firstNumber = parts.firstVersionOrSequence();
         segmentNumber = parts.segmentNumber();
         hasDefaultPartitionKey = true;
         count = 0;
@@ -55,22 +55,22 @@ final class CoalescingPositionIndexCursor extends AbstractPositionIndexCursor {
         } while (hasMore
                 && parts.keyHigh() == keyHigh
                 && parts.keyLow() == keyLow
-                && parts.firstNumber() == firstNumber + count);
+                && parts.firstVersionOrSequence() == firstNumber + count);
         return true;
     }
 
     private void appendCurrentEntry() throws IOException {
-        int more = parts.count();
+        int more = parts.eventCount();
         if (count + more > units.length) {
             units = Arrays.copyOf(units, Math.max(count + more, 2 * units.length));
         }
-        for (int i = 0; i < more; i++) units[count++] = parts.units(i);
+        for (int i = 0; i < more; i++) units[count++] = parts.frameOffsetUnits(i);
         hasDefaultPartitionKey &= parts.hasDefaultPartitionKey();
         hasMore = parts.next();
     }
 
     @Override
-    public int units(int index) {
+    public int frameOffsetUnits(int index) {
         return units[index];
     }
 }

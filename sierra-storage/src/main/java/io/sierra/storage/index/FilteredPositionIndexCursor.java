@@ -25,8 +25,8 @@ record FilteredPositionIndexCursor(PositionIndexCursor delegate, IntPredicate se
     }
 
     @Override
-    public long firstNumber() {
-        return delegate.firstNumber();
+    public long firstVersionOrSequence() {
+        return delegate.firstVersionOrSequence();
     }
 
     @Override
@@ -35,8 +35,8 @@ record FilteredPositionIndexCursor(PositionIndexCursor delegate, IntPredicate se
     }
 
     @Override
-    public int count() {
-        return delegate.count();
+    public int eventCount() {
+        return delegate.eventCount();
     }
 
     @Override
@@ -45,7 +45,7 @@ record FilteredPositionIndexCursor(PositionIndexCursor delegate, IntPredicate se
     }
 
     @Override
-    public int units(int index) throws IOException {
-        return delegate.units(index);
+    public int frameOffsetUnits(int index) throws IOException {
+        return delegate.frameOffsetUnits(index);
     }
 }

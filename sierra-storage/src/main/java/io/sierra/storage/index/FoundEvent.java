@@ -25,17 +25,17 @@ public final class FoundEvent {
      * Returns true if the event is in a flushed index table. Such an event is below its partition's
      * watermark, because a segment is sealed only when all its events are visible.
      */
-    public boolean isSealed() {
+    public boolean isInFlushedIndex() {
         return isSealed;
     }
 
     /** Returns the first version or sequence of the event's gapless range in its segment. */
-    public long firstInSegment() {
+    public long firstNumberInSegment() {
         return firstInSegment;
     }
 
     /** Returns the last version or sequence of the event's gapless range in its segment. */
-    public long lastInSegment() {
+    public long lastNumberInSegment() {
         return lastInSegment;
     }
 

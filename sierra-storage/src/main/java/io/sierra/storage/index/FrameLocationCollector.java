@@ -18,7 +18,7 @@ final class FrameLocationCollector {
     }
 
     /** Collects the locations, replacing earlier results, and returns the number of events. */
-    long findIn(IndexSnapshot snapshot) throws IOException {
+    long findIn(IndexView snapshot) throws IOException {
         count = 0;
         for (IndexTable table : snapshot.tables()) {
             if (!table.segments().contains(segment)) continue;
@@ -34,14 +34,15 @@ final class FrameLocationCollector {
 
     private void add(PositionIndexCursor partition) throws IOException {
         long skipped =
-                firstSequence.applyAsLong((int) partition.keyLow()) - partition.firstNumber();
-        int first = Math.clamp(skipped, 0, partition.count());
-        int needed = count + partition.count() - first;
+                firstSequence.applyAsLong((int) partition.keyLow())
+                        - partition.firstVersionOrSequence();
+        int first = Math.clamp(skipped, 0, partition.eventCount());
+        int needed = count + partition.eventCount() - first;
         if (needed > locations.length) {
             locations = Arrays.copyOf(locations, Math.max(needed, count + count / 2));
         }
-        for (int i = first; i < partition.count(); i++) {
-            locations[count++] = FrameLocation.ofUnits(segment, partition.units(i));
+        for (int i = first; i < partition.eventCount(); i++) {
+            locations[count++] = FrameLocation.ofUnits(segment, partition.frameOffsetUnits(i));
         }
     }
 

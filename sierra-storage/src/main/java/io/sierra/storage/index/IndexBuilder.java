@@ -78,10 +78,10 @@ final class IndexBuilder {
                 checkCancelled(n);
                 filter.add(cursor.keyHigh());
                 PositionIndexEntryLayout.encode(writer.entries(), cursor, posting);
-                int postings = cursor.count() - 1; // the last location is stored in the entry
+                int postings = cursor.eventCount() - 1; // the last location is stored in the entry
                 for (int i = 0; i < postings; i++) {
                     checkCancelled(posting++);
-                    writer.postings().putInt(cursor.units(i));
+                    writer.postings().putInt(cursor.frameOffsetUnits(i));
                 }
             }
             filter.end();
@@ -143,7 +143,7 @@ final class IndexBuilder {
             long postings = 0;
             for (PositionIndexCursor all = series(inputs, isKept, reindexed); all.next(); ) {
                 checkCancelled(entries++);
-                postings += all.count() - 1;
+                postings += all.eventCount() - 1;
             }
             writeSeries(
                     IndexFileHeader.of(id, 0, entries, postings),

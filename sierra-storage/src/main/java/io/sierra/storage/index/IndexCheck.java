@@ -83,21 +83,21 @@ public final class IndexCheck {
     }
 
     /** Compares a sealed segment's index files, byte by byte, with the index of its frames. */
-    public List<Problem> compareSegment(TemporarySegmentIndex index, long dataLengthBytes)
+    public List<Problem> verifySegmentIndex(TemporarySegmentIndex index, long dataLengthBytes)
             throws IOException {
-        return compareSegment(
+        return verifySegmentIndex(
                 index.segmentNumber(), id -> index.write(comparingWith(id), id, dataLengthBytes));
     }
 
     /** Checks that a segment's possibly stale index files cover its {@link StaleIndexCheck}. */
-    public List<Problem> compareStale(TemporarySegmentIndex index) throws IOException {
+    public List<Problem> verifyStaleIndex(TemporarySegmentIndex index) throws IOException {
         int segment = index.segmentNumber();
         SegmentRange range = new SegmentRange(segment, segment);
         List<Problem> problems = verifyChecksums(range, IndexFileId.NO_PART, _ -> {});
         if (!problems.isEmpty()) return problems;
         try (IndexFileMapper sources = new IndexFileMapper(this)) {
             for (IndexFile file : sources.map(device, range, IndexFileId.NO_PART).values()) {
-                if (!StaleIndexCheck.areIn(file, index)) {
+                if (!StaleIndexCheck.coversAllEntries(file, index)) {
                     problems.add(
                             problem(
                                     file.header().id(),
@@ -113,7 +113,8 @@ public final class IndexCheck {
         return problems;
     }
 
-    private List<Problem> compareSegment(int segment, FileWriteAction writing) throws IOException {
+    private List<Problem> verifySegmentIndex(int segment, FileWriteAction writing)
+            throws IOException {
         List<Problem> problems = new ArrayList<>();
         for (IndexKind kind : IndexKind.values()) {
             compare(idOf(kind, segment, segment), writing).ifPresent(problems::add);
@@ -122,7 +123,7 @@ public final class IndexCheck {
     }
 
     /** Writes the index of a segment to another device. */
-    public void writeSegment(Device target, TemporarySegmentIndex index, long dataLengthBytes)
+    public void writeSegmentIndex(Device target, TemporarySegmentIndex index, long dataLengthBytes)
             throws IOException {
         int segment = index.segmentNumber();
         target.createDirectories(directoryOf(new SegmentRange(segment, segment)));
@@ -135,7 +136,7 @@ public final class IndexCheck {
     }
 
     /** Returns the runs that have a directory, complete or not, longest first. */
-    public List<SegmentRange> runs() throws IOException {
+    public List<SegmentRange> mergedIndexRanges() throws IOException {
         return IndexPaths.listRuns(device, bucketDirectory);
     }
 
@@ -146,7 +147,7 @@ public final class IndexCheck {
      * @param bytesRead receives the byte count of each read
      * @return the run, or null if defects were added to {@code problems}
      */
-    public @Nullable VerifiedMergedIndex open(
+    public @Nullable VerifiedMergedIndex openAndVerify(
             SegmentRange run,
             MergedIndexView sources,
             List<Problem> problems,
@@ -173,7 +174,7 @@ public final class IndexCheck {
     }
 
     /** Creates the problem report for a run whose entries do not match a segment's frames. */
-    public Problem differenceOf(SegmentRange run, int segment) {
+    public Problem mismatchProblem(SegmentRange run, int segment) {
         return new Problem(
                 directoryOf(run),
                 0,
@@ -272,7 +273,7 @@ public final class IndexCheck {
     @FunctionalInterface
     public interface NumberVisitor {
         /** Receives a sequence or version and its frame offset; keyLow may be a partition id. */
-        void number(long keyHigh, long keyLow, long number, long fileOffset);
+        void visit(long keyHigh, long keyLow, long number, long fileOffset);
     }
 
     /**
@@ -281,7 +282,7 @@ public final class IndexCheck {
      *
      * @return true if one table covers the segment; false if the tables of its parts were visited
      */
-    public boolean showSegment(int segment, NumberVisitor sequences, NumberVisitor versions)
+    public boolean visitSegmentEntries(int segment, NumberVisitor sequences, NumberVisitor versions)
             throws IOException {
         SegmentRange own = new SegmentRange(segment, segment);
         List<SegmentRange> candidates = new ArrayList<>(List.of(own));

@@ -94,7 +94,7 @@ final class IndexComparingDevice extends ReadOnlyDevice {
         }
 
         @Override
-        public DeviceFile stored() {
+        public DeviceFile physicalFile() {
             return this;
         }
 

@@ -30,27 +30,27 @@ public final class IndexExecutors implements AutoCloseable {
     private final ScheduledThreadPoolExecutor listing = lowPriorityThread("index-list");
 
     /** Executor that writes the indexes of sealed segments. */
-    public BackgroundExecutor sealing() {
+    public BackgroundExecutor flushExecutor() {
         return new SharedThread(sealing);
     }
 
     /** Executor that merges indexes into runs. */
-    public BackgroundExecutor merging() {
+    public BackgroundExecutor mergeExecutor() {
         return new SharedThread(merging);
     }
 
     /** Executor that merges runs into longer ones. */
-    public BackgroundExecutor mergingLong() {
+    public BackgroundExecutor longMergeExecutor() {
         return new SharedThread(mergingLong);
     }
 
     /** Executor that rebuilds missing indexes. */
-    public BackgroundExecutor rebuilding() {
+    public BackgroundExecutor rebuildExecutor() {
         return new SharedThread(rebuilding);
     }
 
     /** Executor that adds sealed segments to the stream catalogue. */
-    public BackgroundExecutor listing() {
+    public BackgroundExecutor catalogueExecutor() {
         return new SharedThread(listing);
     }
 
@@ -78,7 +78,7 @@ public final class IndexExecutors implements AutoCloseable {
         }
 
         @Override
-        public boolean isWaitedFor() {
+        public boolean hasWaitingTask() {
             return executor.getQueue().peek() instanceof Delayed next
                     && next.getDelay(TimeUnit.NANOSECONDS) <= 0;
         }
@@ -111,7 +111,7 @@ public final class IndexExecutors implements AutoCloseable {
         // Delayed, because the first native call is expensive and would slow down startup.
         var _ =
                 executor.schedule(
-                        ThreadPriorityLowerer::takeForThisThread,
+                        ThreadPriorityLowerer::lowerCurrentThread,
                         LOWER_PRIORITY_AFTER_SECONDS,
                         TimeUnit.SECONDS);
         return executor;

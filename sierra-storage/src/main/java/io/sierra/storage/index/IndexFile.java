@@ -83,7 +83,7 @@ final class IndexFile {
     /** Returns a view that reads ahead, for a pass over the whole file. */
     IndexFile sequential() {
         return new IndexFile(
-                header, bytes, pages.sequential(/* isBackwards= */ false), verified, state);
+                header, bytes, pages.forSequentialScan(/* isBackwards= */ false), verified, state);
     }
 
     IndexFileHeader header() {
@@ -154,10 +154,12 @@ final class IndexFile {
     void prefetch(long startOffset, long endOffset, MemoryPrefetchList touchList) {
         long start = positionOf(startOffset);
         long end = positionOf(endOffset - 1) + 1;
-        if (pages.request(start, end)) {
+        if (pages.checkOrStartFetch(start, end)) {
             touchList.add(bytes, start, end);
         } else if (!verified.contains(start)) {
-            var _ = pages.request(trailerOf(start), trailerOf(start) + IndexBlock.TRAILER_LENGTH);
+            var _ =
+                    pages.checkOrStartFetch(
+                            trailerOf(start), trailerOf(start) + IndexBlock.TRAILER_LENGTH);
         }
     }
 
@@ -197,7 +199,7 @@ final class IndexFile {
                         IndexBlock.PAGE_COUNT - 1);
         long start = blockStart + (long) page * IndexBlock.PAGE_LENGTH;
         long end = blockStart + IndexBlock.pageEnd(page, (int) (trailer - blockStart));
-        var _ = pages.request(start, end); // overlaps with the read of the trailer
+        var _ = pages.checkOrStartFetch(start, end); // overlaps with the read of the trailer
         int expected = copy(trailer + (page + 1L) * Integer.BYTES, Integer.BYTES).getInt();
         if (expected != 0
                 && expected

@@ -33,7 +33,7 @@ record IndexFileId(
     /** Reverses {@link #path}; returns empty if the path is not that of an index file. */
     static Optional<IndexFileId> parse(String bucketDirectory, String path) {
         String directory = DevicePath.name(DevicePath.parent(path));
-        int segment = SegmentId.numberOf(directory);
+        int segment = SegmentId.parseDirectoryName(directory);
         Optional<SegmentRange> segments =
                 segment < 0
                         ? IndexPaths.parseRunName(directory)

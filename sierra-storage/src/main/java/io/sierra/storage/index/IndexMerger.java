@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class IndexMerger implements AutoCloseable {
     private static final long MAX_QUIET_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    private final IndexSnapshotManager snapshots;
+    private final IndexViewManager snapshots;
     private final IndexTableStore store;
     private final IndexReplacer replacer;
     private final MergeScheduler lanes;
@@ -38,7 +38,7 @@ final class IndexMerger implements AutoCloseable {
 
     IndexMerger(
             String bucketDirectory,
-            IndexSnapshotManager snapshots,
+            IndexViewManager snapshots,
             IndexTableStore store,
             IndexReplacer replacer,
             IndexOptions options) {
@@ -67,13 +67,13 @@ final class IndexMerger implements AutoCloseable {
 
     /** Schedules the due merges now, and optional merges for the next idle period. */
     void onNewTable() {
-        lanes.request();
+        lanes.scheduleDueMerges();
         scheduleIdleMerge();
     }
 
     /** Schedules a rewrite of the runs that are at least half stale. */
     void requestStaleRewrite() {
-        if (store.mayBeStale()) staleRewriteTask.request();
+        if (store.mayBeStale()) staleRewriteTask.schedule();
     }
 
     /** Returns the message of the last failure, or null once that work has succeeded. */
@@ -97,12 +97,12 @@ final class IndexMerger implements AutoCloseable {
         }
 
         @Override
-        public int unjoined() {
+        public int unjoinedSegmentCount() {
             return (int) snapshots.peek().tables().stream().filter(IndexMerger::isLastPart).count();
         }
 
         @Override
-        public boolean joinNext(Supplier<WritePace> pace) throws IOException {
+        public boolean joinNextSegmentParts(Supplier<WritePace> pace) throws IOException {
             return withTables(tables -> join(tables, pace));
         }
 
@@ -118,7 +118,7 @@ final class IndexMerger implements AutoCloseable {
     }
 
     private void scheduleIdleMerge() {
-        if (quietMillis > 0) idleMergeTask.requestAfter(quietMillis);
+        if (quietMillis > 0) idleMergeTask.scheduleAfter(quietMillis);
     }
 
     /** Runs an optional merge if no table was added after the previous call. */
@@ -165,7 +165,7 @@ final class IndexMerger implements AutoCloseable {
         });
     }
 
-    /** See {@link BucketIndex#refreshRunOf}. */
+    /** See {@link BucketIndex#rewriteMergedIndexOf}. */
     boolean refreshRunOf(int segment) throws IOException {
         return lanes.merge(
                 (_, free) -> free.stream().filter(range -> range.contains(segment)).findFirst(),
@@ -185,7 +185,7 @@ final class IndexMerger implements AutoCloseable {
                         new SegmentRange(Collections.min(stale), Collections.max(stale)));
         long staleSequences = 0;
         while (entries.next()) {
-            staleSequences += stale.contains(entries.segmentNumber()) ? entries.count() : 0;
+            staleSequences += stale.contains(entries.segmentNumber()) ? entries.eventCount() : 0;
         }
         IndexFileHeader header = partitions.file().header();
         return 2 * staleSequences >= header.entryCount() + header.postingCount();
@@ -200,13 +200,13 @@ final class IndexMerger implements AutoCloseable {
 
     private interface TableOperation {
         /** Receives all tables, oldest first; returns true if more work may remain. */
-        boolean on(List<IndexTable> tables) throws IOException;
+        boolean apply(List<IndexTable> tables) throws IOException;
     }
 
     private boolean withTables(TableOperation work) throws IOException {
-        IndexSnapshot snapshot = snapshots.acquire();
+        IndexView snapshot = snapshots.acquire();
         try {
-            return work.on(snapshot.tables().reversed());
+            return work.apply(snapshot.tables().reversed());
         } catch (CorruptIndexException e) {
             // If the corrupt file is not a live table, an immediate retry would fail again.
             if (!replacer.replace(e)) throw e;

@@ -64,7 +64,7 @@ public final class IndexPrefetchBatch {
         return count;
     }
 
-    public void addEvent(long idHigh, long idLow) {
+    public void addEventLookup(long idHigh, long idLow) {
         add(
                 IndexKind.EVENT,
                 IndexHash.ofEvent(idHigh, idLow),
@@ -73,17 +73,17 @@ public final class IndexPrefetchBatch {
     }
 
     /** Adds a lookup of a stream's highest version at or below {@code version}. */
-    public void addStream(long keyHigh, long keyLow, long version) {
+    public void addStreamLookup(long keyHigh, long keyLow, long version) {
         add(IndexKind.STREAM, keyHigh, keyLow, version);
     }
 
     /** Adds a lookup of a stream's last version and partition key, which may not need the frame. */
-    public void addStreamEnd(long keyHigh, long keyLow) {
+    public void addLastVersionLookup(long keyHigh, long keyLow) {
         add(IndexKind.STREAM, keyHigh, keyLow, Long.MAX_VALUE, /* endOnly= */ true);
     }
 
     /** Adds a lookup of a partition's highest sequence at or below {@code sequence}. */
-    public void addPartition(int partitionId, long sequence) {
+    public void addPartitionLookup(int partitionId, long sequence) {
         add(IndexKind.PARTITION, IndexHash.ofPartition(partitionId), partitionId, sequence);
     }
 
@@ -136,7 +136,7 @@ public final class IndexPrefetchBatch {
     }
 
     /** Returns true if lookup {@code n} has been performed, so that its location is valid. */
-    public boolean isLookedUp(int n) {
+    public boolean isLookupDone(int n) {
         return n < count && lookedUp[n];
     }
 
@@ -151,18 +151,18 @@ public final class IndexPrefetchBatch {
     }
 
     /** Returns {@link FoundEvent#isSealed} for lookup {@code n}. */
-    public boolean isSealed(int n) {
+    public boolean isInFlushedIndex(int n) {
         return sealed[n];
     }
 
     /** Returns true if lookup {@code n} will probably have to read its frame. */
-    public boolean needsFrame(int n) {
+    public boolean needsFrameRead(int n) {
         boolean isEndKnown = endsOnly[n] && sealed[n] && defaultPartitionKeys[n];
         return locations[n] != FrameLocation.NONE && !isEndKnown;
     }
 
     /** Returns the version or sequence that lookup {@code n} found, or -1 (always for an id). */
-    public long foundNumber(int n) {
+    public long foundVersionOrSequence(int n) {
         return foundNumbers[n];
     }
 
@@ -226,12 +226,12 @@ public final class IndexPrefetchBatch {
         foundNumbers[n] = number;
         locations[n] = found.location();
         defaultPartitionKeys[n] = found.hasDefaultPartitionKey();
-        sealed[n] = found.isSealed();
+        sealed[n] = found.isInFlushedIndex();
         lookedUp[n] = true;
     }
 
     /** Returns the list of memory ranges that the next prefetch step will read. */
-    public MemoryPrefetchList places() {
+    public MemoryPrefetchList prefetchRanges() {
         return places;
     }
 }

@@ -4,20 +4,20 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Runs the lookups of a {@link IndexPrefetchBatch} batch against an {@link IndexSnapshot}, one step
- * at a time.
+ * Runs the lookups of a {@link IndexPrefetchBatch} batch against an {@link IndexView}, one step at
+ * a time.
  *
  * <p>These variants gave no speedup: testing the filters in the loop that loads them; touching the
  * entries of ten tables in the loop that tests their filters (misses more than a few hundred
  * instructions apart do not overlap); reads without bounds checks; and 2 MiB pages for index files.
  */
 final class IndexPrefetcher {
-    private final IndexSnapshot snapshot;
+    private final IndexView snapshot;
     private final IndexSearcher lookups;
     private final IndexPrefetchBatch wanted;
     private final FoundEvent found = new FoundEvent();
 
-    IndexPrefetcher(IndexSnapshot snapshot, IndexSearcher lookups, IndexPrefetchBatch wanted) {
+    IndexPrefetcher(IndexView snapshot, IndexSearcher lookups, IndexPrefetchBatch wanted) {
         this.snapshot = snapshot;
         this.lookups = lookups;
         this.wanted = wanted;
@@ -28,15 +28,15 @@ final class IndexPrefetcher {
      * steps again for each loop, which takes a quarter of its time in a server's first minute.
      */
     void run() throws IOException {
-        MemoryPrefetchList places = wanted.places();
+        MemoryPrefetchList places = wanted.prefetchRanges();
         places.addTouched(touchOpen());
         findFirstTables();
         addFilters(places);
-        places.touch();
+        places.prefetchAll();
         findCandidates(places);
-        places.touch();
+        places.prefetchAll();
         addAllEntries(places);
-        places.touch();
+        places.prefetchAll();
         locateAll();
     }
 

@@ -66,7 +66,7 @@ public final class IndexRecovery implements AutoCloseable {
     }
 
     /** Creates an empty index for the remainder of the open segment, after its flushed parts. */
-    public OpenIndex beginOpenPart() {
+    public OpenIndex createOpenSegmentIndex() {
         return new OpenIndex(openSegment, tables.openPart());
     }
 
@@ -77,13 +77,13 @@ public final class IndexRecovery implements AutoCloseable {
      * @param bookmark supplies the position of the first frame not yet scanned
      * @return the index for subsequent events; {@code open} itself if the write fails
      */
-    public OpenIndex cut(OpenIndex open, Supplier<RecoveryBookmark> bookmark) {
+    public OpenIndex splitAtBookmark(OpenIndex open, Supplier<RecoveryBookmark> bookmark) {
         if (!canFlush) return open;
         try {
             IndexTable table = index.store().writeUnmarked(open, bookmark.get());
             tables.addOpenPart(table);
             unmarked.add(table);
-            return beginOpenPart();
+            return createOpenSegmentIndex();
         } catch (IOException e) {
             log.warn(
                     "cannot write the index of segment {}; keeping it in memory: {}",
@@ -95,12 +95,12 @@ public final class IndexRecovery implements AutoCloseable {
     }
 
     /** Deletes the bookmarks beyond the flushed parts, so that no startup resumes from them. */
-    public void forgetLaterParts() throws IOException {
+    public void deleteUnflushedBookmarks() throws IOException {
         index.store().deleteBookmarksFrom(openSegment, tables.openPart());
     }
 
     /** Writes the pending bookmarks. Call once all frames of the open segment are durable. */
-    public void onDurable() {
+    public void writePendingBookmarks() {
         try {
             for (IndexTable table : unmarked) index.store().mark(table);
         } catch (IOException e) {
@@ -128,7 +128,9 @@ public final class IndexRecovery implements AutoCloseable {
         RecoveryBookmark to = part.to();
         if (to != null) return to.fileOffset();
         int segment = unindexed.segment();
-        return part.isWhole() ? frames.replayBytes(segment) : frames.dataLengthBytes(segment);
+        return part.isWhole()
+                ? frames.estimateReplayBytes(segment)
+                : frames.dataLengthBytes(segment);
     }
 
     /** Returns the segments that {@link #finish} has to scan. */

@@ -20,10 +20,10 @@ final class IndexReplacer {
     private static final Logger log = LoggerFactory.getLogger(IndexReplacer.class);
 
     private final IndexTableStore store;
-    private final IndexSnapshotManager snapshots;
+    private final IndexViewManager snapshots;
     private final ReindexedSegmentTracker reindexed;
 
-    IndexReplacer(IndexTableStore store, IndexSnapshotManager snapshots) {
+    IndexReplacer(IndexTableStore store, IndexViewManager snapshots) {
         this.store = store;
         this.snapshots = snapshots;
         this.reindexed = new ReindexedSegmentTracker(store);
@@ -85,7 +85,7 @@ final class IndexReplacer {
      * @throws IOException if the rebuild fails, in particular if frames cannot be read
      */
     synchronized boolean replace(CorruptIndexException corrupt) throws IOException {
-        IndexSnapshot snapshot = snapshots.acquire();
+        IndexView snapshot = snapshots.acquire();
         try {
             Optional<IndexTable> table =
                     snapshot.tables().stream().filter(t -> t.has(corrupt.openState())).findFirst();
@@ -103,7 +103,7 @@ final class IndexReplacer {
 
     /** Rebuilds the index of a segment or run whose files are corrupt. */
     synchronized void rebuild(SegmentRange range) throws IOException {
-        IndexSnapshot snapshot = snapshots.acquire();
+        IndexView snapshot = snapshots.acquire();
         try {
             for (IndexTable table : snapshot.wholeTables()) {
                 if (table.segments().equals(range)) replace(table);

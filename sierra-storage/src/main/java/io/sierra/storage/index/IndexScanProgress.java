@@ -27,7 +27,7 @@ public final class IndexScanProgress {
     }
 
     /** Records that the scan is complete. */
-    public void end() {
+    public void finish() {
         report(lengthBytes);
     }
 

@@ -5,14 +5,13 @@ import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Runs lookups against an {@link IndexSnapshot}, searching the newest segments first. */
+/** Runs lookups against an {@link IndexView}, searching the newest segments first. */
 final class IndexSearcher {
     /** Lookup counters; null except in tests, because contention would slow down lookups. */
     private @Nullable IndexLookupCounters cost;
 
     /** Returns a stream's last version or a partition's last sequence, or -1 if none. */
-    long last(IndexSnapshot snapshot, IndexKind kind, long keyHigh, long keyLow)
-            throws IOException {
+    long last(IndexView snapshot, IndexKind kind, long keyHigh, long keyLow) throws IOException {
         for (OpenIndex index : snapshot.open()) {
             long last = index.series(kind).lastNumber(keyHigh, keyLow);
             if (last >= 0) return last;
@@ -28,7 +27,7 @@ final class IndexSearcher {
 
     /** Locates up to {@code max} consecutive events from {@code first}; returns the count. */
     int locate(
-            IndexSnapshot snapshot,
+            IndexView snapshot,
             IndexKind kind,
             long keyHigh,
             long keyLow,
@@ -58,7 +57,7 @@ final class IndexSearcher {
     /**
      * Reads a key's entries from all tables concurrently, for a lookup that must visit them all.
      */
-    private static void requestEntries(IndexSnapshot snapshot, IndexKind kind, long keyHigh)
+    private static void requestEntries(IndexView snapshot, IndexKind kind, long keyHigh)
             throws IOException {
         MemoryPrefetchList resident = new MemoryPrefetchList();
         for (IndexTable table : snapshot.tables()) {
@@ -80,7 +79,7 @@ final class IndexSearcher {
 
     /** Returns the last version or sequence up to {@code number}, or -1; fills {@code found}. */
     long lastUpTo(
-            IndexSnapshot snapshot,
+            IndexView snapshot,
             IndexKind kind,
             long keyHigh,
             long keyLow,
@@ -93,7 +92,7 @@ final class IndexSearcher {
 
     /** Returns the highest version or sequence up to {@code number} in candidate tables. */
     long lastUpTo(
-            IndexSnapshot snapshot,
+            IndexView snapshot,
             IndexKind kind,
             long keyHigh,
             long keyLow,
@@ -116,7 +115,7 @@ final class IndexSearcher {
     }
 
     /** Returns the lowest version or sequence from {@code number} on, or -1. */
-    long firstFrom(IndexSnapshot snapshot, IndexKind kind, long keyHigh, long keyLow, long number)
+    long firstFrom(IndexView snapshot, IndexKind kind, long keyHigh, long keyLow, long number)
             throws IOException {
         long first = -1;
         for (OpenIndex index : snapshot.open()) {
@@ -133,8 +132,7 @@ final class IndexSearcher {
     }
 
     /** Offers a hash's locations to the predicate, newest first; true if one is accepted. */
-    boolean findEvent(
-            IndexSnapshot snapshot, long hash, long idTime, FrameLocationPredicate candidate)
+    boolean findEvent(IndexView snapshot, long hash, long idTime, FrameLocationPredicate candidate)
             throws IOException {
         int from = snapshot.tablesWithout(IndexKind.EVENT, hash, idTime);
         CandidateIndexTableIterator candidates =
@@ -143,7 +141,7 @@ final class IndexSearcher {
     }
 
     boolean findEvent(
-            IndexSnapshot snapshot,
+            IndexView snapshot,
             long hash,
             CandidateIndexTableIterator candidates,
             FrameLocationPredicate candidate)
@@ -184,8 +182,7 @@ final class IndexSearcher {
         return false;
     }
 
-    private CandidateIndexTableIterator candidates(
-            IndexSnapshot snapshot, IndexKind kind, long hash) {
+    private CandidateIndexTableIterator candidates(IndexView snapshot, IndexKind kind, long hash) {
         return candidates(
                 snapshot,
                 snapshot.tablesWithout(kind, hash, EventIdTimestamp.NONE),
@@ -196,7 +193,7 @@ final class IndexSearcher {
 
     /** Returns the candidate tables for a hash, skipping the {@code from} newest tables. */
     CandidateIndexTableIterator candidates(
-            IndexSnapshot snapshot, int from, IndexKind kind, long hash, long idTime) {
+            IndexView snapshot, int from, IndexKind kind, long hash, long idTime) {
         return new CandidateIndexTableIterator(snapshot.tables(), from, kind, hash, idTime, cost);
     }
 }

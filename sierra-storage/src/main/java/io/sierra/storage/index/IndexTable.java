@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * An immutable on-disk index: three memory-mapped files that locate events by id, by stream and by
  * partition. A table covers a {@link SegmentPart} of a segment, one segment, or several merged
- * segments (a <i>run</i>). Each {@link IndexSnapshot} that contains the table holds one reference,
- * and the last release closes the files' leases.
+ * segments (a <i>run</i>). Each {@link IndexView} that contains the table holds one reference, and
+ * the last release closes the files' leases.
  */
 final class IndexTable {
     private final SegmentRange segments;

@@ -104,7 +104,7 @@ final class IndexTableStore {
         RecoveryBookmark end = table.part().to();
         return end == null
                 ? frames.dataLengthBytes(segment) == table.dataLengthBytes()
-                : frames.canGoOnAt(segment, end);
+                : frames.canResumeAt(segment, end);
     }
 
     /** Opens a segment's index; throws if it was built from data of a different length. */
@@ -131,9 +131,9 @@ final class IndexTableStore {
         RecoveryBookmark from = part.from();
         long before =
                 from == null
-                        ? frames.eventsBefore(segment)
-                        : SegmentCheckpoint.events(from.positions());
-        return frames.eventsBefore(laterSegment) - before;
+                        ? frames.sequenceCountBefore(segment)
+                        : SegmentCheckpoint.sequenceCount(from.positions());
+        return frames.sequenceCountBefore(laterSegment) - before;
     }
 
     boolean isCancelled() {
@@ -167,7 +167,7 @@ final class IndexTableStore {
     }
 
     boolean mayBeStale() {
-        return frames.mayHaveExpired();
+        return frames.mayHaveExpiredEvents();
     }
 
     /** Rebuilds the index of a whole segment, spilling parts to disk to bound heap use. */
@@ -205,7 +205,7 @@ final class IndexTableStore {
 
         private void add(IndexInputSink.Item item) {
             try {
-                if (index.itemCount() >= maxHeapEvents) writePart(item.frameFileOffset());
+                if (index.eventAndGapCount() >= maxHeapEvents) writePart(item.frameFileOffset());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -266,7 +266,7 @@ final class IndexTableStore {
     private IndexTable write(OpenIndex index, SegmentPart part, long end, Supplier<WritePace> pace)
             throws IOException {
         IndexBuilder writing = new IndexBuilder(device, cancelled, pace);
-        frames.noteDamage();
+        frames.recordCorruption();
         SegmentRange range = rangeOf(index.segmentNumber());
         device.createDirectories(directory(range));
         for (IndexKind kind : IndexKind.values()) {
@@ -278,7 +278,7 @@ final class IndexTableStore {
     /** Joins all parts of a segment, given oldest first, into the segment's table. */
     IndexTable join(List<IndexTable> parts, Supplier<WritePace> pace) throws IOException {
         IndexTable last = parts.getLast();
-        frames.noteDamage();
+        frames.recordCorruption();
         write(
                 new IndexBuilder(device, cancelled, pace),
                 last.segments(),
@@ -354,7 +354,8 @@ final class IndexTableStore {
         String directory = directory(range);
         if (device.exists(directory)) {
             // Uses discard() because startup waits for this after a crash during a long merge.
-            for (String name : device.list(directory)) device.discard(directory + "/" + name);
+            for (String name : device.list(directory))
+                device.deleteInBackground(directory + "/" + name);
             device.syncDirectory(directory); // otherwise files could reappear after a crash
             device.delete(directory);
         }

@@ -42,7 +42,7 @@ final class MemoryPositionIndexCursor implements PositionIndexCursor {
     }
 
     @Override
-    public long firstNumber() {
+    public long firstVersionOrSequence() {
         return page().firstNumber(slots[at]);
     }
 
@@ -52,7 +52,7 @@ final class MemoryPositionIndexCursor implements PositionIndexCursor {
     }
 
     @Override
-    public int count() {
+    public int eventCount() {
         return PostingLists.count(page().state(slots[at]));
     }
 
@@ -62,7 +62,7 @@ final class MemoryPositionIndexCursor implements PositionIndexCursor {
     }
 
     @Override
-    public int units(int index) {
+    public int frameOffsetUnits(int index) {
         return postings.get(page().state(slots[at]), index);
     }
 

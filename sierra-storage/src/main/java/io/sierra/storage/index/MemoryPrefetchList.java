@@ -5,7 +5,7 @@ import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
 /**
- * A list of memory ranges to prefetch into the CPU caches. {@link #touch} reads them in tight
+ * A list of memory ranges to prefetch into the CPU caches. {@link #prefetchAll} reads them in tight
  * loops, so that the cache misses overlap: a stalled CPU looks ahead only a few hundred
  * instructions. The addresses must therefore be computed beforehand, in a separate loop.
  */
@@ -71,7 +71,7 @@ public final class MemoryPrefetchList {
      * Reads all ranges and clears the list. The first byte of each range is read first, to overlap
      * the TLB misses, which cost as much as the cache misses.
      */
-    public void touch() {
+    public void prefetchAll() {
         try {
             touched += sum();
         } finally {

@@ -31,15 +31,15 @@ public final class MergeScheduler implements AutoCloseable {
         List<SegmentRange> ranges();
 
         /** Returns the files that expiry has left much smaller than their successors. */
-        default Set<SegmentRange> shrunken() {
+        default Set<SegmentRange> shrunkenFiles() {
             return Set.of();
         }
 
         /** Returns the number of sealed segments whose parts are not joined yet. Thread-safe. */
-        int unjoined();
+        int unjoinedSegmentCount();
 
         /** Joins the parts of the oldest sealed segment; returns false if there is none. */
-        boolean joinNext(Supplier<WritePace> pace) throws IOException;
+        boolean joinNextSegmentParts(Supplier<WritePace> pace) throws IOException;
 
         /** Merges the files of a segment range; returns false if the merge should not run now. */
         boolean merge(SegmentRange range, Supplier<WritePace> pace) throws IOException;
@@ -50,7 +50,7 @@ public final class MergeScheduler implements AutoCloseable {
 
     /** Merges a claimed segment range; returns false if nothing was merged. */
     interface Merge {
-        boolean of(SegmentRange range) throws IOException;
+        boolean merge(SegmentRange range) throws IOException;
     }
 
     private final Merged files;
@@ -92,7 +92,7 @@ public final class MergeScheduler implements AutoCloseable {
                         this::mergeLong);
     }
 
-    /** Creates the first scheduler of a bucket, which is idle until {@link #request}. */
+    /** Creates the first scheduler of a bucket, which is idle until {@link #scheduleDueMerges}. */
     static MergeScheduler of(String name, Merged files, IndexOptions options) {
         return of(name, files, options, new CopyOnWriteArrayList<>());
     }
@@ -110,11 +110,11 @@ public final class MergeScheduler implements AutoCloseable {
     }
 
     /** Schedules all joins and merges that are due. Thread-safe. */
-    public void request() {
+    public void scheduleDueMerges() {
         List<SegmentRange> ranges = files.ranges();
-        if (files.unjoined() > 0) joining.request();
-        mergingShort.request();
-        if (nextLong(plan, ranges).isPresent()) mergingLong.request();
+        if (files.unjoinedSegmentCount() > 0) joining.schedule();
+        mergingShort.schedule();
+        if (nextLong(plan, ranges).isPresent()) mergingLong.schedule();
     }
 
     /** Returns true if the bucket's merges are falling behind its appends. Thread-safe. */
@@ -126,7 +126,7 @@ public final class MergeScheduler implements AutoCloseable {
     private boolean hasShortBacklog() {
         return bucketLanes.stream()
                 .anyMatch(lanes ->
-                        lanes.files.unjoined() > MAX_UNJOINED
+                        lanes.files.unjoinedSegmentCount() > MAX_UNJOINED
                                 || plan.hasMoreShort(lanes.files.ranges(), MAX_WAITING));
     }
 
@@ -167,7 +167,7 @@ public final class MergeScheduler implements AutoCloseable {
     private boolean join() throws IOException {
         Supplier<WritePace> pace =
                 () -> joining.isClosed() || hasShortBacklog() ? WritePace.PROMPT : WritePace.STEADY;
-        return afterMerge(files.joinNext(pace));
+        return afterMerge(files.joinNextSegmentParts(pace));
     }
 
     private boolean mergeShort() throws IOException {
@@ -181,12 +181,12 @@ public final class MergeScheduler implements AutoCloseable {
     }
 
     private Optional<SegmentRange> nextLong(TieredMergePolicy policy, List<SegmentRange> ranges) {
-        return policy.nextLong(ranges).or(() -> policy.nextShrunken(ranges, files.shrunken()));
+        return policy.nextLong(ranges).or(() -> policy.nextShrunken(ranges, files.shrunkenFiles()));
     }
 
     private static WritePace pace(boolean isLate, BackgroundExecutor thread) {
         if (isLate) return WritePace.PROMPT;
-        return thread.isWaitedFor() ? WritePace.STEADY : WritePace.LEISURELY;
+        return thread.hasWaitingTask() ? WritePace.STEADY : WritePace.LEISURELY;
     }
 
     /** Selects the next merge from adjacent ranges that no other merge has claimed. */
@@ -200,7 +200,7 @@ public final class MergeScheduler implements AutoCloseable {
         if (due.isEmpty()) return false;
         boolean isMerged;
         try {
-            isMerged = merge.of(due.get());
+            isMerged = merge.merge(due.get());
         } finally {
             synchronized (claimed) {
                 claimed.remove(due.get());
@@ -211,7 +211,7 @@ public final class MergeScheduler implements AutoCloseable {
 
     private boolean afterMerge(boolean isMerged) {
         if (isMerged) {
-            request();
+            scheduleDueMerges();
             files.onMerged();
         }
         return isMerged;

@@ -46,7 +46,10 @@ public final class MergedIndexView implements AutoCloseable {
         copies.add(scratch, index, dataLengthBytes);
     }
 
-    /** Adds a run. Only the segments selected by {@link VerifiedMergedIndex#use} are scanned. */
+    /**
+     * Adds a run. Only the segments selected by {@link VerifiedMergedIndex#includeSegment} are
+     * scanned.
+     */
     void add(VerifiedMergedIndex run) {
         runs.add(run);
     }
@@ -73,29 +76,29 @@ public final class MergedIndexView implements AutoCloseable {
         }
 
         public long firstVersion() {
-            return cursor.firstNumber();
+            return cursor.firstVersionOrSequence();
         }
 
         public int count() {
-            return cursor.count();
+            return cursor.eventCount();
         }
 
         /** Returns the {@link FrameLocation} of the range's event at {@code index}. */
         public long location(int index) throws IOException {
-            return FrameLocation.ofUnits(cursor.segmentNumber(), cursor.units(index));
+            return FrameLocation.ofUnits(cursor.segmentNumber(), cursor.frameOffsetUnits(index));
         }
     }
 
     @FunctionalInterface
     public interface StreamVisitor {
         /** Receives a version range, which is valid only until this method returns. */
-        void stream(StreamPiece piece) throws IOException;
+        void visit(StreamPiece piece) throws IOException;
     }
 
     @FunctionalInterface
     public interface PairVisitor {
         /** Receives the {@link FrameLocation}s of two events whose ids have the same hash. */
-        void pair(long location, long laterLocation) throws IOException;
+        void visit(long location, long laterLocation) throws IOException;
     }
 
     /** Visits all version ranges, by stream and version; {@code bytesRead} receives progress. */
@@ -104,27 +107,28 @@ public final class MergedIndexView implements AutoCloseable {
         StreamPiece piece = new StreamPiece(all);
         IndexScanProgress walk = new IndexScanProgress(bytesOf(IndexKind.STREAM), bytesRead);
         while (all.next()) {
-            visitor.stream(piece);
+            visitor.visit(piece);
             walk.moveTo(all.keyHigh());
         }
-        walk.end();
+        walk.finish();
     }
 
     /** Visits pairs of events whose ids have the same hash; {@code bytesRead} receives progress. */
-    public void forEachEqualId(PairVisitor visitor, LongConsumer bytesRead) throws IOException {
+    public void forEachIdHashCollision(PairVisitor visitor, LongConsumer bytesRead)
+            throws IOException {
         MergingEventIdIndexCursor all = new MergingEventIdIndexCursor(events());
         long hash = 0; // no event hashes to 0
         long location = FrameLocation.NONE;
         IndexScanProgress walk = new IndexScanProgress(bytesOf(IndexKind.EVENT), bytesRead);
         while (all.next()) {
             if (all.hash() == hash) {
-                visitor.pair(location, all.location());
+                visitor.visit(location, all.location());
             }
             hash = all.hash();
             location = all.location();
             walk.moveTo(hash);
         }
-        walk.end();
+        walk.finish();
     }
 
     List<EventIdIndexCursor> events() {

@@ -27,11 +27,11 @@ final class MergingEventIdIndexCursor implements EventIdIndexCursor {
 
     @Override
     public long hash() {
-        return heap.first().hash();
+        return heap.current().hash();
     }
 
     @Override
     public long location() {
-        return heap.first().location();
+        return heap.current().location();
     }
 }

@@ -10,7 +10,9 @@ final class MergingPositionIndexCursor implements PositionIndexCursor {
             (a, b) -> {
                 int order = Long.compareUnsigned(a.keyHigh(), b.keyHigh());
                 if (order == 0) order = Long.compareUnsigned(a.keyLow(), b.keyLow());
-                return order != 0 ? order : Long.compare(a.firstNumber(), b.firstNumber());
+                return order != 0
+                        ? order
+                        : Long.compare(a.firstVersionOrSequence(), b.firstVersionOrSequence());
             };
 
     private final CursorHeap<PositionIndexCursor> heap;
@@ -28,36 +30,36 @@ final class MergingPositionIndexCursor implements PositionIndexCursor {
 
     @Override
     public long keyHigh() {
-        return heap.first().keyHigh();
+        return heap.current().keyHigh();
     }
 
     @Override
     public long keyLow() {
-        return heap.first().keyLow();
+        return heap.current().keyLow();
     }
 
     @Override
-    public long firstNumber() {
-        return heap.first().firstNumber();
+    public long firstVersionOrSequence() {
+        return heap.current().firstVersionOrSequence();
     }
 
     @Override
     public boolean hasDefaultPartitionKey() {
-        return heap.first().hasDefaultPartitionKey();
+        return heap.current().hasDefaultPartitionKey();
     }
 
     @Override
-    public int count() {
-        return heap.first().count();
+    public int eventCount() {
+        return heap.current().eventCount();
     }
 
     @Override
     public int segmentNumber() {
-        return heap.first().segmentNumber();
+        return heap.current().segmentNumber();
     }
 
     @Override
-    public int units(int index) throws IOException {
-        return heap.first().units(index);
+    public int frameOffsetUnits(int index) throws IOException {
+        return heap.current().frameOffsetUnits(index);
     }
 }

@@ -26,18 +26,18 @@ public final class OfflineIndexFileManager {
      * Returns true if a segment has any index file, even a corrupt one, or is covered by a run.
      * This proves that the segment was sealed: it is indexed only after its successor is durable.
      */
-    public static boolean exist(Device device, String bucketDirectory, int segment)
+    public static boolean hasIndexFiles(Device device, String bucketDirectory, int segment)
             throws IOException {
         // Only the file names matter here; the contents may be corrupt.
         List<String> names = device.list(IndexPaths.directory(bucketDirectory, segment, segment));
         return Arrays.stream(IndexKind.values()).map(IndexKind::fileName).anyMatch(names::contains)
                 || names.contains(RecoveryBookmarkFiles.END)
-                || runOf(device, bucketDirectory, segment).isPresent();
+                || mergedIndexRangeOf(device, bucketDirectory, segment).isPresent();
     }
 
     /** Returns the longest run, complete or not, that covers a segment. */
-    public static Optional<SegmentRange> runOf(Device device, String bucketDirectory, int segment)
-            throws IOException {
+    public static Optional<SegmentRange> mergedIndexRangeOf(
+            Device device, String bucketDirectory, int segment) throws IOException {
         return IndexPaths.listRuns(device, bucketDirectory).stream()
                 .filter(run -> run.contains(segment))
                 .findFirst();
@@ -47,23 +47,23 @@ public final class OfflineIndexFileManager {
      * Deletes a segment's event index, so that the next startup rebuilds the segment's indexes. The
      * other index files remain as proof that the segment was sealed.
      */
-    public static void forgetEvents(Device device, String bucketDirectory, int segment)
+    public static void deleteEventIdIndex(Device device, String bucketDirectory, int segment)
             throws IOException {
         device.delete(new IndexFileId(bucketDirectory, IndexKind.EVENT, segment, segment).path());
         device.syncDirectory(IndexPaths.directory(bucketDirectory, segment, segment));
     }
 
     /** Deletes the index files of all parts, so that the next startup scans their frames. */
-    public static void deleteParts(Device device, String bucketDirectory) throws IOException {
+    public static void deletePartIndexes(Device device, String bucketDirectory) throws IOException {
         for (String name : device.list(bucketDirectory + "/segments")) {
-            int segment = SegmentId.numberOf(name);
+            int segment = SegmentId.parseDirectoryName(name);
             if (segment >= 0)
                 new RecoveryBookmarkFiles(device, bucketDirectory, segment).deleteParts();
         }
     }
 
     /** Deletes the matching runs. Their segments must be reindexed; startup merges them again. */
-    public void deleteRuns(Predicate<SegmentRange> shouldDelete) throws IOException {
+    public void deleteMergedIndexes(Predicate<SegmentRange> shouldDelete) throws IOException {
         for (SegmentRange run : store.listRuns()) {
             if (shouldDelete.test(run)) store.deleteRun(run);
         }
@@ -84,7 +84,7 @@ public final class OfflineIndexFileManager {
      *
      * @param keys the high and the low half of each stream's key
      */
-    public boolean hasAnyStream(int segmentNumber, long[] keys) throws IOException {
+    public boolean containsAnyStream(int segmentNumber, long[] keys) throws IOException {
         IndexTable table = store.open(new SegmentRange(segmentNumber, segmentNumber));
         try {
             for (int at = 0; at < keys.length; at += 2) {

@@ -16,16 +16,16 @@ interface PositionIndexCursor {
     long keyLow();
 
     /** First stream version or partition sequence that the entry covers. */
-    long firstNumber();
+    long firstVersionOrSequence();
 
     /** Like {@link FoundEvent#hasDefaultPartitionKey}; always false for partitions. */
     boolean hasDefaultPartitionKey();
 
     /** Number of events that the entry covers. */
-    int count();
+    int eventCount();
 
     int segmentNumber();
 
     /** Returns the frame offset, in 8-byte units, of the entry's event at {@code index}. */
-    int units(int index) throws IOException;
+    int frameOffsetUnits(int index) throws IOException;
 }

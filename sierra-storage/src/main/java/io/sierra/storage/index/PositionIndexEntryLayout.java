@@ -30,9 +30,12 @@ final class PositionIndexEntryLayout {
     /** Writes the cursor's current entry to a buffer. */
     static void encode(ByteBuffer buffer, PositionIndexCursor cursor, long firstPosting)
             throws IOException {
-        int count = cursor.count();
-        long last = FrameLocation.ofUnits(cursor.segmentNumber(), cursor.units(count - 1));
-        buffer.putLong(cursor.keyHigh()).putLong(cursor.keyLow()).putLong(cursor.firstNumber());
+        int count = cursor.eventCount();
+        long last =
+                FrameLocation.ofUnits(cursor.segmentNumber(), cursor.frameOffsetUnits(count - 1));
+        buffer.putLong(cursor.keyHigh())
+                .putLong(cursor.keyLow())
+                .putLong(cursor.firstVersionOrSequence());
         buffer.putLong(last).putLong(firstPosting).putInt(count);
         buffer.putInt(cursor.hasDefaultPartitionKey() ? DEFAULT_PARTITION_KEY : 0);
     }

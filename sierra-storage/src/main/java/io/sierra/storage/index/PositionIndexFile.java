@@ -98,12 +98,14 @@ final class PositionIndexFile {
         FileCursor cursor = sequentialCursor();
         while (cursor.next()) {
             if (cursor.segmentNumber() != segment) continue;
-            for (int index = 0; index < cursor.count(); index++) {
-                long location = FrameLocation.ofUnits(cursor.segmentNumber(), cursor.units(index));
-                visitor.number(
+            for (int index = 0; index < cursor.eventCount(); index++) {
+                long location =
+                        FrameLocation.ofUnits(
+                                cursor.segmentNumber(), cursor.frameOffsetUnits(index));
+                visitor.visit(
                         cursor.keyHigh(),
                         cursor.keyLow(),
-                        cursor.firstNumber() + index,
+                        cursor.firstVersionOrSequence() + index,
                         FrameLocation.fileOffset(location));
             }
         }
@@ -260,7 +262,7 @@ final class PositionIndexFile {
         }
 
         @Override
-        public int units(int index) throws CorruptIndexException {
+        public int frameOffsetUnits(int index) throws CorruptIndexException {
             return PositionIndexFile.this.units(at, index, count);
         }
     }

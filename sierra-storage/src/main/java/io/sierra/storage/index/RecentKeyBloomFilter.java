@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>To bound memory, there are two {@link FilterHalf}s, and the older is dropped when the newer is
  * full. A table is covered only if it starts within one of them. The filter then has all its keys,
- * because keys are added before the table enters an {@link IndexSnapshot}, and merges add no keys.
+ * because keys are added before the table enters an {@link IndexView}, and merges add no keys.
  *
  * @param newer receives the keys of new tables; null until the first table is flushed
  * @param older covers the tables just before {@code newer}

@@ -38,7 +38,7 @@ public final class RecoveryBookmarkFiles {
     }
 
     /** Returns the offset up to which the bookmarks prove the open segment durable, or 0. */
-    public long provenEnd() throws IOException {
+    public long durableEndOffset() throws IOException {
         return parts().stream()
                 .map(SegmentPart::to)
                 .filter(Objects::nonNull)
@@ -48,7 +48,7 @@ public final class RecoveryBookmarkFiles {
     }
 
     /** Returns true if the segment has any part files, complete or not. */
-    public boolean hasParts() throws IOException {
+    public boolean hasPartFiles() throws IOException {
         return device.list(directory).stream().anyMatch(RecoveryBookmarkFiles::isPartFile);
     }
 

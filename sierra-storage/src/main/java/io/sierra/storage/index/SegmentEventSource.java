@@ -34,12 +34,12 @@ public interface SegmentEventSource {
     }
 
     /** Returns the total sequence count of all partitions at a segment's start; 0 if unknown. */
-    default long eventsBefore(int segmentNumber) {
+    default long sequenceCountBefore(int segmentNumber) {
         return 0;
     }
 
     /** Returns true if the frames needed to resume a scan at a bookmark are present. */
-    default boolean canGoOnAt(int segmentNumber, RecoveryBookmark bookmark) throws IOException {
+    default boolean canResumeAt(int segmentNumber, RecoveryBookmark bookmark) throws IOException {
         return true;
     }
 
@@ -49,7 +49,7 @@ public interface SegmentEventSource {
      *
      * @throws IOException if that fails, in which case the index must not be written
      */
-    default void noteDamage() throws IOException {}
+    default void recordCorruption() throws IOException {}
 
     /**
      * Returns a sealed segment's data length if that is cheap to find, or {@link #UNKNOWN_LENGTH}.
@@ -60,12 +60,12 @@ public interface SegmentEventSource {
     }
 
     /** Returns true if events may have expired, so that indexes may be stale. Thread-safe. */
-    default boolean mayHaveExpired() {
+    default boolean mayHaveExpiredEvents() {
         return false;
     }
 
     /** Estimates the number of bytes that {@link #replay} reads; 0 if unknown. */
-    default long replayBytes(int segmentNumber) throws IOException {
+    default long estimateReplayBytes(int segmentNumber) throws IOException {
         return 0;
     }
 }

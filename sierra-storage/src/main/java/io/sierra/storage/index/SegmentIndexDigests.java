@@ -73,14 +73,15 @@ public final class SegmentIndexDigests {
         while (series.next()) {
             int order = Long.compareUnsigned(series.keyHigh(), keyHigh);
             if (order == 0) order = Long.compareUnsigned(series.keyLow(), keyLow);
-            if (order < 0 || (order == 0 && series.firstNumber() < firstNumber)) return false;
+            if (order < 0 || (order == 0 && series.firstVersionOrSequence() < firstNumber))
+                return false;
             keyHigh = series.keyHigh();
             keyLow = series.keyLow();
-            firstNumber = series.firstNumber();
+            firstNumber = series.firstVersionOrSequence();
             long digest = IndexHash.mix(IndexHash.mix(keyHigh) + keyLow) + firstNumber;
             digest = IndexHash.mix(digest) + (series.hasDefaultPartitionKey() ? 1 : 0);
-            for (int i = 0; i < series.count(); i++) {
-                digest = IndexHash.mix(digest) + series.units(i);
+            for (int i = 0; i < series.eventCount(); i++) {
+                digest = IndexHash.mix(digest) + series.frameOffsetUnits(i);
             }
             add(series.segmentNumber(), digest);
         }

@@ -94,7 +94,7 @@ final class SparseRangeMap {
             }
 
             @Override
-            public int units(int index) {
+            public int frameOffsetUnits(int index) {
                 return postings.get(state, index);
             }
         };

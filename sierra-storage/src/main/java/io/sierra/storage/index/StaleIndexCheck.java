@@ -11,23 +11,24 @@ public final class StaleIndexCheck {
     private StaleIndexCheck() {}
 
     /** Returns true if a run contains every entry derived from the frames of a segment. */
-    public static boolean areIn(VerifiedMergedIndex run, TemporarySegmentIndex frames)
+    public static boolean coversAllEntries(VerifiedMergedIndex run, TemporarySegmentIndex frames)
             throws IOException {
         for (IndexKind kind : IndexKind.values()) {
-            if (!areIn(run.file(kind), frames)) return false;
+            if (!coversAllEntries(run.file(kind), frames)) return false;
         }
         return true;
     }
 
     /** Returns true if a file contains every entry of its kind derived from the frames. */
-    static boolean areIn(IndexFile file, TemporarySegmentIndex frames) throws IOException {
+    static boolean coversAllEntries(IndexFile file, TemporarySegmentIndex frames)
+            throws IOException {
         IndexKind kind = file.header().id().kind();
         return kind == IndexKind.EVENT
-                ? areIn(new EventIdIndexFile(file), frames.events())
-                : areIn(new PositionIndexFile(file), frames.series(kind));
+                ? coversAllEntries(new EventIdIndexFile(file), frames.events())
+                : coversAllEntries(new PositionIndexFile(file), frames.series(kind));
     }
 
-    private static boolean areIn(EventIdIndexFile file, EventIdIndexCursor live)
+    private static boolean coversAllEntries(EventIdIndexFile file, EventIdIndexCursor live)
             throws IOException {
         while (live.next()) {
             if (!file.file().mayContain(live.hash())
@@ -38,19 +39,20 @@ public final class StaleIndexCheck {
         return true;
     }
 
-    private static boolean areIn(PositionIndexFile file, PositionIndexCursor live)
+    private static boolean coversAllEntries(PositionIndexFile file, PositionIndexCursor live)
             throws IOException {
         long[] locations = new long[256];
         while (live.next()) {
             if (!file.file().mayContain(live.keyHigh())) return false;
-            for (int from = 0; from < live.count(); from += locations.length) {
-                int count = Math.min(locations.length, live.count() - from);
-                long first = live.firstNumber() + from;
+            for (int from = 0; from < live.eventCount(); from += locations.length) {
+                int count = Math.min(locations.length, live.eventCount() - from);
+                long first = live.firstVersionOrSequence() + from;
                 Arrays.fill(locations, 0, count, FrameLocation.NONE);
                 var _ = file.locate(live.keyHigh(), live.keyLow(), first, first + count, locations);
                 for (int i = 0; i < count; i++) {
                     long expected =
-                            FrameLocation.ofUnits(live.segmentNumber(), live.units(from + i));
+                            FrameLocation.ofUnits(
+                                    live.segmentNumber(), live.frameOffsetUnits(from + i));
                     if (locations[i] != expected) return false;
                 }
             }

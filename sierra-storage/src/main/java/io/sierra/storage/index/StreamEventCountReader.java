@@ -43,7 +43,7 @@ public final class StreamEventCountReader implements AutoCloseable {
                         new IndexCheck(device, bucketDirectory),
                         sealedSegments,
                         scratch,
-                        TemporarySegmentIndex.usualHeapBytes());
+                        TemporarySegmentIndex.defaultHeapBytes());
         try {
             openSegments();
         } catch (IOException | RuntimeException e) {
@@ -53,12 +53,12 @@ public final class StreamEventCountReader implements AutoCloseable {
     }
 
     /** Returns a sink for the events of the open segment, which has no index files. */
-    public IndexInputSink openSegment() {
-        return item -> open.withRoom().accept(item);
+    public IndexInputSink openSegmentSink() {
+        return item -> open.writableIndex().accept(item);
     }
 
     /** Returns the sealed segments whose index is missing or corrupt, and so are not counted. */
-    public List<Integer> withoutIndex() {
+    public List<Integer> unindexedSegments() {
         return List.copyOf(withoutIndex);
     }
 
@@ -81,8 +81,8 @@ public final class StreamEventCountReader implements AutoCloseable {
             long lastVersion;
             int lastSegment;
             do {
-                events += all.count();
-                lastVersion = all.firstNumber() + all.count() - 1;
+                events += all.eventCount();
+                lastVersion = all.firstVersionOrSequence() + all.eventCount() - 1;
                 lastSegment = all.segmentNumber();
                 more = all.next();
             } while (more && all.keyHigh() == keyHigh && all.keyLow() == keyLow);

@@ -19,7 +19,7 @@ public record StreamKey(long high, long low) {
     }
 
     /** Returns the key under which the tombstones that end the stream's generations are indexed. */
-    public static StreamKey ofLives(StreamId streamId, int partitionId) {
+    public static StreamKey ofGenerationTombstones(StreamId streamId, int partitionId) {
         return of(streamId, ~partitionId - 1); // a negative id, which no real partition has
     }
 }

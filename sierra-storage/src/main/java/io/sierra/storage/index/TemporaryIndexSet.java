@@ -27,7 +27,7 @@ final class TemporaryIndexSet implements AutoCloseable {
 
     /** Writes the index of a segment. Segments must be added in ascending order. */
     void add(Device scratch, TemporarySegmentIndex index, long dataLengthBytes) throws IOException {
-        check.writeSegment(scratch, index, dataLengthBytes);
+        check.writeSegmentIndex(scratch, index, dataLengthBytes);
         int segment = index.segmentNumber();
         segmentFiles.addAll(
                 segmentMappings

@@ -37,8 +37,8 @@ public final class TemporarySegmentIndex implements AutoCloseable {
     }
 
     /** Returns the default heap limit for one scanned index. */
-    public static long usualHeapBytes() {
-        return Share.INDEX_PER_SCAN.bytes();
+    public static long defaultHeapBytes() {
+        return Share.INDEX_PER_SCAN.limitBytes();
     }
 
     public int segmentNumber() {
@@ -50,7 +50,7 @@ public final class TemporarySegmentIndex implements AutoCloseable {
      *
      * @throws UncheckedIOException if writing to the scratch directory fails
      */
-    public OpenIndex withRoom() {
+    public OpenIndex writableIndex() {
         try {
             if (inMemory.memoryBytes() > heapBytes) spill();
             return inMemory;

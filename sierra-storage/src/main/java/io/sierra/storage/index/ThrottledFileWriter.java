@@ -30,11 +30,11 @@ public final class ThrottledFileWriter {
     public void write(ByteBuffer bytes, long fileOffset) throws IOException {
         long end = fileOffset + bytes.remaining();
         file.write(bytes, fileOffset);
-        keepPace(end);
+        maybeThrottle(end);
     }
 
     /** Syncs and pauses if enough bytes have been written since the last pause. */
-    public void keepPace(long fileOffset) throws IOException {
+    public void maybeThrottle(long fileOffset) throws IOException {
         WritePace current = pace.get();
         if (current.isSyncDue(fileOffset - lastPauseOffset)) {
             file.sync();
@@ -43,7 +43,7 @@ public final class ThrottledFileWriter {
     }
 
     /** Pauses after the last byte, because the next file may follow immediately. */
-    public void end(long fileOffset) {
+    public void finish(long fileOffset) {
         pause(pace.get(), fileOffset);
     }
 

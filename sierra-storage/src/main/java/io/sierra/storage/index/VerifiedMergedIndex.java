@@ -28,12 +28,12 @@ public final class VerifiedMergedIndex {
     }
 
     /** Returns true if this index's entries for a segment match the digest of its frames. */
-    public boolean has(int segment, long digest) {
+    public boolean matchesDigest(int segment, long digest) {
         return digests.of(segment) == digest;
     }
 
     /** Includes this run's entries for a segment in the {@link MergedIndexView}. */
-    public void use(int segment) {
+    public void includeSegment(int segment) {
         used.set(segment - segments.first());
     }
 
@@ -45,13 +45,17 @@ public final class VerifiedMergedIndex {
         return Objects.requireNonNull(files.get(kind));
     }
 
-    /** Returns a cursor over the event entries of the segments selected by {@link #use}. */
+    /**
+     * Returns a cursor over the event entries of the segments selected by {@link #includeSegment}.
+     */
     EventIdIndexCursor events() {
         return new FilteredEventIdIndexCursor(
                 new EventIdIndexFile(file(IndexKind.EVENT)).cursor(), this::isUsed);
     }
 
-    /** Returns a cursor over the series entries of the segments selected by {@link #use}. */
+    /**
+     * Returns a cursor over the series entries of the segments selected by {@link #includeSegment}.
+     */
     PositionIndexCursor series(IndexKind kind) {
         return new FilteredPositionIndexCursor(
                 new PositionIndexFile(file(kind)).cursor(), this::isUsed);

@@ -65,12 +65,12 @@ final class ChannelFile implements DeviceFile {
     }
 
     @Override
-    public int blockBytes() {
+    public int alignmentBytes() {
         return blockBytes;
     }
 
     private interface ChannelRead<T> {
-        T from(FileChannel open) throws IOException;
+        T read(FileChannel open) throws IOException;
     }
 
     private <T> T read(ChannelRead<T> read) throws IOException {
@@ -79,7 +79,7 @@ final class ChannelFile implements DeviceFile {
             while (true) {
                 FileChannel open = channel;
                 try {
-                    return read.from(open);
+                    return read.read(open);
                 } catch (ClosedChannelException e) {
                     isInterrupted |= Thread.interrupted();
                     reopen(open, e);
@@ -98,7 +98,7 @@ final class ChannelFile implements DeviceFile {
         if (!channel.equals(old)) {
             return;
         }
-        if (closed || !isInPlace()) {
+        if (closed || !isStillAtPath()) {
             throw cause;
         }
         channel = FileChannel.open(path, options);
@@ -169,7 +169,7 @@ final class ChannelFile implements DeviceFile {
     }
 
     @Override
-    public void awaitEndOfErrors() {
+    public void backOffBeforeRetry() {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TRANSIENT_ERROR_WAIT_MILLIS));
     }
 
@@ -183,7 +183,7 @@ final class ChannelFile implements DeviceFile {
     }
 
     @Override
-    public boolean isInPlace() {
+    public boolean isStillAtPath() {
         try {
             Object found = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
             return inodeKey == null || inodeKey.equals(found);

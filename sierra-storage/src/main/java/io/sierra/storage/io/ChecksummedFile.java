@@ -28,7 +28,7 @@ public final class ChecksummedFile {
      * @throws CorruptFileException if the file is empty or its checksum does not match
      */
     public static byte[] read(Device device, String path) throws IOException {
-        return verified(AtomicFile.read(device, path));
+        return verifyAndStrip(AtomicFile.read(device, path));
     }
 
     /** Appends a line feed if the text does not end with one, and then the checksum. */
@@ -41,7 +41,7 @@ public final class ChecksummedFile {
     }
 
     /** Like {@link #read}, for the contents of a file. */
-    public static byte[] verified(byte[] file) throws CorruptFileException {
+    public static byte[] verifyAndStrip(byte[] file) throws CorruptFileException {
         if (file.length == 0) {
             throw new CorruptFileException("the file is empty");
         }

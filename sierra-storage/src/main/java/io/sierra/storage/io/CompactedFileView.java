@@ -58,8 +58,8 @@ abstract class CompactedFileView implements DeviceFile {
     }
 
     @Override
-    public void awaitEndOfErrors() {
-        file.awaitEndOfErrors();
+    public void backOffBeforeRetry() {
+        file.backOffBeforeRetry();
     }
 
     @Override
@@ -68,7 +68,7 @@ abstract class CompactedFileView implements DeviceFile {
     }
 
     @Override
-    public boolean isInPlace() {
-        return file.isInPlace();
+    public boolean isStillAtPath() {
+        return file.isStillAtPath();
     }
 }

@@ -38,15 +38,17 @@ final class CompressedFile extends CompactedFileView {
     }
 
     private boolean readGroup(ByteBuffer target, long offset) throws IOException {
-        if (window == null || !window.cover(offset, target.remaining())) {
+        if (window == null || !window.tryLoad(offset, target.remaining())) {
             return readCached(target, offset);
         }
-        String problem = window.problemIn(offset, offset + target.remaining());
+        String problem = window.readErrorIn(offset, offset + target.remaining());
         if (problem != null) {
             throw new IOException(problem);
         }
         target.put(
-                window.bytes().asSlice(offset - window.start(), target.remaining()).asByteBuffer());
+                window.bytes()
+                        .asSlice(offset - window.startOffset(), target.remaining())
+                        .asByteBuffer());
         return true;
     }
 
@@ -133,12 +135,12 @@ final class CompressedFile extends CompactedFileView {
     }
 
     @Override
-    public boolean hasReplacedBytes() {
+    public boolean hadDecompressionErrors() {
         return hasReplacedBytes;
     }
 
     @Override
-    public DeviceFile stored() {
+    public DeviceFile physicalFile() {
         return uncached;
     }
 
@@ -149,7 +151,7 @@ final class CompressedFile extends CompactedFileView {
     }
 
     @Override
-    public CompressedSegment compression() {
+    public CompressedSegment compressedSegment() {
         return segment;
     }
 

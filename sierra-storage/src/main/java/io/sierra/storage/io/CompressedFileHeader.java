@@ -67,7 +67,8 @@ record CompressedFileHeader(
     }
 
     ByteBuffer encode() {
-        ByteBuffer bytes = CompressedLayout.buffer(BYTES).putInt(MAGIC).position(FIELDS_OFFSET);
+        ByteBuffer bytes =
+                CompressedLayout.allocateBuffer(BYTES).putInt(MAGIC).position(FIELDS_OFFSET);
         bytes.putLong(dataEnd).putLong(checksumSeed).putLong(baseMillis).putLong(copyOffset);
         bytes.putInt(tableBlocks).putInt(dictionaryBytes);
         bytes.putInt(dictionaryChecksum).putInt(segmentHeaderChecksum);

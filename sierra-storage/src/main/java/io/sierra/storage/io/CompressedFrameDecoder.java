@@ -36,8 +36,8 @@ public final class CompressedFrameDecoder {
     private final long baseMillis;
     private final Decompressor zstd;
     private final CRC32C crc = new CRC32C();
-    private final ByteBuffer seed = CompressedLayout.buffer(2 * Long.BYTES);
-    private ByteBuffer frame = CompressedLayout.buffer(0);
+    private final ByteBuffer seed = CompressedLayout.allocateBuffer(2 * Long.BYTES);
+    private ByteBuffer frame = CompressedLayout.allocateBuffer(0);
     private MemorySegment frameMemory = MemorySegment.NULL;
     private ByteBuffer text = frame;
     private long corruptEnd;
@@ -87,14 +87,14 @@ public final class CompressedFrameDecoder {
     }
 
     /** After a failed {@link #decode}, returns the next offset at which decoding may succeed. */
-    public long corruptEnd() {
+    public long corruptionEndOffset() {
         return corruptEnd;
     }
 
     private boolean restore(ByteBuffer record, long fileOffset, int frameBytes) throws IOException {
         if (frame.capacity() < frameBytes) {
-            text = CompressedLayout.buffer(frameBytes + frameBytes / 2);
-            frame = CompressedLayout.buffer(text.capacity());
+            text = CompressedLayout.allocateBuffer(frameBytes + frameBytes / 2);
+            frame = CompressedLayout.allocateBuffer(text.capacity());
             frameMemory = MemorySegment.ofArray(frame.array());
         }
         int flags = record.get();

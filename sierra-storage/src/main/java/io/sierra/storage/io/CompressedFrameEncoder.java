@@ -16,8 +16,10 @@ import java.nio.ByteBuffer;
 public final class CompressedFrameEncoder implements AutoCloseable {
     private final long baseMillis;
     private final ZstdBlockCompressor zstd;
-    private final ByteBuffer text = CompressedLayout.buffer(CompressedLayout.MAX_FRAME_BYTES);
-    private final ByteBuffer record = CompressedLayout.buffer(CompressedLayout.MAX_RECORD_BYTES);
+    private final ByteBuffer text =
+            CompressedLayout.allocateBuffer(CompressedLayout.MAX_FRAME_BYTES);
+    private final ByteBuffer record =
+            CompressedLayout.allocateBuffer(CompressedLayout.MAX_RECORD_BYTES);
 
     /** Creates an encoder that stores event times relative to {@code baseMillis}. */
     public CompressedFrameEncoder(long baseMillis, byte[] dictionary) {

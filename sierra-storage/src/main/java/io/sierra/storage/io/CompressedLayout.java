@@ -46,7 +46,7 @@ public final class CompressedLayout {
     private CompressedLayout() {}
 
     /** Allocates a little-endian buffer on the heap. */
-    public static ByteBuffer buffer(int lengthBytes) {
+    public static ByteBuffer allocateBuffer(int lengthBytes) {
         return ByteBuffer.allocate(lengthBytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 

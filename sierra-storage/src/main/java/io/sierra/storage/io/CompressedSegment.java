@@ -119,7 +119,7 @@ public final class CompressedSegment {
     }
 
     /** Returns true if both copies of the head and of the metadata are readable and equal. */
-    public boolean hasEqualCopies(DeviceFile stored) throws StorageUnavailableException {
+    public boolean areMetadataCopiesEqual(DeviceFile stored) throws StorageUnavailableException {
         long length = CompressedFileHeader.blockOffset(head.dictionaryBytes(), head.tableBlocks());
         try {
             return areEqual(stored, 0, head.copyOffset() + length, CompressedFileHeader.BYTES)

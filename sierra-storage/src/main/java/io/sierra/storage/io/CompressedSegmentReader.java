@@ -14,9 +14,10 @@ public final class CompressedSegmentReader {
     private final CompressedSegment.Source metadata;
     private final CompressedSegment.Source groups;
     private final CompressedFrameDecoder decoder;
-    private final ByteBuffer block = CompressedLayout.buffer(CompressedFileHeader.BLOCK_BYTES);
+    private final ByteBuffer block =
+            CompressedLayout.allocateBuffer(CompressedFileHeader.BLOCK_BYTES);
     private boolean hasBlock;
-    private ByteBuffer records = CompressedLayout.buffer(0);
+    private ByteBuffer records = CompressedLayout.allocateBuffer(0);
 
     /** The logical start of the group in {@link #records}, or -1. */
     private long recordsStart = -1;
@@ -158,7 +159,9 @@ public final class CompressedSegmentReader {
                             0,
                             CompressedLayout.MAX_RECORD_BYTES);
             if (records.capacity() < length) {
-                records = CompressedLayout.buffer(Math.max(length + length / 4, MIN_BUFFER_BYTES));
+                records =
+                        CompressedLayout.allocateBuffer(
+                                Math.max(length + length / 4, MIN_BUFFER_BYTES));
             }
             var _ = groups.read(records.clear().limit(length), group.storedStart);
             records.flip(); // a truncated file may still have the first records
@@ -169,6 +172,6 @@ public final class CompressedSegmentReader {
 
     /** See {@link CompressedFrameDecoder#corruptEnd}. */
     long corruptEnd() {
-        return decoder.corruptEnd();
+        return decoder.corruptionEndOffset();
     }
 }

@@ -8,7 +8,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Writes a compressed segment file. The caller supplies the segment's contents twice: to {@link
- * #survey}, which sizes the table and samples the frames, and to {@link #write}. Not thread-safe.
+ * #sampleContents}, which sizes the table and samples the frames, and to {@link #write}. Not
+ * thread-safe.
  */
 public final class CompressedSegmentWriter {
     private static final int BATCH_BYTES = 128 << 10;
@@ -28,7 +29,7 @@ public final class CompressedSegmentWriter {
     private final ZstdDictionaryTrainer trainer = new ZstdDictionaryTrainer();
     private final byte[] segmentHeader = new byte[CompressedFileHeader.SEGMENT_HEADER_BYTES];
     private final ByteBuffer batch =
-            CompressedLayout.buffer(BATCH_BYTES + CompressedLayout.MAX_RECORD_BYTES);
+            CompressedLayout.allocateBuffer(BATCH_BYTES + CompressedLayout.MAX_RECORD_BYTES);
     private long baseMillis;
     private int groupCount;
     private long previousFrame;
@@ -42,7 +43,7 @@ public final class CompressedSegmentWriter {
     }
 
     /** Makes the first pass over the contents. */
-    public void survey(Contents contents) throws IOException {
+    public void sampleContents(Contents contents) throws IOException {
         forEachFrame(
                 contents,
                 (frame, offset) -> {

@@ -12,7 +12,9 @@ import java.util.Optional;
  * directory, and file contents only after {@link DeviceFile#sync}.
  */
 public interface Device extends AutoCloseable {
-    /** Upper bound of {@link DeviceFile#blockBytes}; its multiples are aligned for every file. */
+    /**
+     * Upper bound of {@link DeviceFile#alignmentBytes}; its multiples are aligned for every file.
+     */
     int MAX_BLOCK_BYTES = 64 << 10;
 
     /**
@@ -28,7 +30,7 @@ public interface Device extends AutoCloseable {
      *
      * @throws IOException if another process has taken the lock
      */
-    default void requireLock() throws IOException {}
+    default void requireLockHeld() throws IOException {}
 
     /** Returns the PID of the lock holder, for messages; empty if unlocked or unknown. */
     default Optional<String> lockHolder() throws IOException {
@@ -38,7 +40,7 @@ public interface Device extends AutoCloseable {
     /** Creates an empty file; fails if the name exists or its directory does not. */
     DeviceFile create(String path) throws IOException;
 
-    /** Creates an empty file for direct I/O if supported; see {@link DeviceFile#blockBytes}. */
+    /** Creates an empty file for direct I/O if supported; see {@link DeviceFile#alignmentBytes}. */
     default DeviceFile createUncached(String path) throws IOException {
         return create(path);
     }
@@ -54,7 +56,7 @@ public interface Device extends AutoCloseable {
 
     /**
      * Opens a file for direct I/O if supported, so that reads hit the disk and evict nothing from
-     * the page cache. Reads must be aligned to {@link DeviceFile#blockBytes}.
+     * the page cache. Reads must be aligned to {@link DeviceFile#alignmentBytes}.
      */
     default DeviceFile openUncachedForReading(String path) throws IOException {
         return openForReading(path);
@@ -76,7 +78,9 @@ public interface Device extends AutoCloseable {
     /** Creates a directory and its parents, and syncs their directory entries. */
     void createDirectories(String directory) throws IOException;
 
-    /** Removes the access of other accounts to a directory; see {@link FileAccess#restrict}. */
+    /**
+     * Removes the access of other accounts to a directory; see {@link FileAccess#restrictAccess}.
+     */
     default void restrictAccess(String directory) {}
 
     /** Atomically renames a file or directory, replacing any existing file at the target. */
@@ -86,7 +90,7 @@ public interface Device extends AutoCloseable {
     void delete(String path) throws IOException;
 
     /** Deletes a file like {@link #delete}, but may free its disk space in the background. */
-    default void discard(String path) throws IOException {
+    default void deleteInBackground(String path) throws IOException {
         delete(path);
     }
 
@@ -99,7 +103,8 @@ public interface Device extends AutoCloseable {
      * Creates a symbolic link; fails if the name exists. {@link #rename} and {@link #delete} act on
      * the link itself.
      *
-     * @param target a file on an {@link #outside} device, as returned by its {@link #describe}
+     * @param target a file on an {@link #openExternalDirectory} device, as returned by its {@link
+     *     #describe}
      */
     default void createLink(String path, String target) throws IOException {
         throw new IOException(describe(path) + ": this device does not support links");
@@ -110,7 +115,7 @@ public interface Device extends AutoCloseable {
      *
      * @throws StorageUnavailableException if the directory is unavailable
      */
-    default Device outside(String directory) throws IOException {
+    default Device openExternalDirectory(String directory) throws IOException {
         throw new StorageUnavailableException(
                 directory + " cannot be reached from " + describe(""));
     }
@@ -121,27 +126,30 @@ public interface Device extends AutoCloseable {
      *
      * @param directory a directory whose entries never change
      */
-    default String identityOf(String directory) throws IOException {
+    default String directoryIdentityOf(String directory) throws IOException {
         return describe(directory);
     }
 
-    /** Returns true if an earlier result of {@link #identityOf} still identifies a directory. */
+    /**
+     * Returns true if an earlier result of {@link #directoryIdentityOf} still identifies a
+     * directory.
+     */
     default boolean hasIdentity(String directory, String identity) throws IOException {
-        return identityOf(directory).equals(identity);
+        return directoryIdentityOf(directory).equals(identity);
     }
 
     /**
      * Returns a number that changes when a file is replaced or modified, but not at a restart. Does
      * not follow a link.
      */
-    default long versionOf(String path) throws IOException {
+    default long modificationStampOf(String path) throws IOException {
         throw new IOException(describe(path) + ": this device does not support file versions");
     }
 
     /** Returns the length of a file as stored, which means packed or compressed. Follows a link. */
     default long storedLengthOf(String path) throws IOException {
         try (DeviceFile file = openForReading(path)) {
-            return file.stored().size();
+            return file.physicalFile().size();
         }
     }
 

@@ -16,7 +16,7 @@ public interface DeviceFile extends AutoCloseable {
      * Returns the required alignment of I/O offsets, lengths and buffer addresses: 1, or for direct
      * I/O a power of two up to {@link Device#MAX_BLOCK_BYTES}.
      */
-    default int blockBytes() {
+    default int alignmentBytes() {
         return 1;
     }
 
@@ -44,7 +44,7 @@ public interface DeviceFile extends AutoCloseable {
     int read(ByteBuffer target, long fileOffset) throws IOException;
 
     /** Waits before a read is retried, to outlast a path failover or a controller restart. */
-    default void awaitEndOfErrors() {}
+    default void backOffBeforeRetry() {}
 
     /**
      * Makes all earlier writes of any thread durable. After a failure, the state of all writes
@@ -56,7 +56,7 @@ public interface DeviceFile extends AutoCloseable {
      * Returns false if the file is known to have been deleted, replaced or unmounted, so that the
      * next startup would not find what is written to it.
      */
-    default boolean isInPlace() {
+    default boolean isStillAtPath() {
         return true;
     }
 
@@ -68,23 +68,25 @@ public interface DeviceFile extends AutoCloseable {
      */
     MemorySegment map(long fileOffset, long lengthBytes, Arena arena) throws IOException;
 
-    /** Maps the whole file as stored. Use {@link #piecesIn} to locate data in a packed file. */
+    /**
+     * Maps the whole file as stored. Use {@link #extentTableOf} to locate data in a packed file.
+     */
     default MemorySegment mapAll(Arena arena) throws IOException {
         return map(0, size(), arena);
     }
 
     /** Returns the extent table for the result of {@link #mapAll}; null if not packed. */
-    default @Nullable ExtentTable piecesIn(MemorySegment mapped) {
+    default @Nullable ExtentTable extentTableOf(MemorySegment mapped) {
         return null;
     }
 
     /** Returns the state for reading the result of {@link #mapAll}; null if not compressed. */
-    default @Nullable CompressedSegment compression() {
+    default @Nullable CompressedSegment compressedSegment() {
         return null;
     }
 
     /** Returns true if an earlier read has replaced bytes that it could not decompress. */
-    default boolean hasReplacedBytes() {
+    default boolean hadDecompressionErrors() {
         return false;
     }
 
@@ -94,7 +96,7 @@ public interface DeviceFile extends AutoCloseable {
     }
 
     /** Returns a packed file's physical file, which is closed with it; otherwise this file. */
-    default DeviceFile stored() {
+    default DeviceFile physicalFile() {
         return this;
     }
 

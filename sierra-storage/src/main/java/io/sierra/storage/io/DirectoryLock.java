@@ -91,7 +91,7 @@ final class DirectoryLock {
             if (isLocked || isHeldByRunningProcess(before, directory)) {
                 throw new IOException(directory + " is in use by process " + pidIn(before));
             }
-            FileOwnership.assign(directory.resolve(NAME));
+            FileOwnership.assignOwner(directory.resolve(NAME));
             write(file, directory);
             return new DirectoryLock(directory, jvmLock, file);
         } catch (IOException | RuntimeException | Error e) {
@@ -144,7 +144,7 @@ final class DirectoryLock {
             throws IOException {
         Path path = directory.resolve(NAME);
         // A channel throws more specific exceptions.
-        InodeExhaustionDetector.explaining(() -> FileAccess.open(path, options)).close();
+        InodeExhaustionDetector.runWithDiagnosis(() -> FileAccess.open(path, options)).close();
         return new RandomAccessFile(path.toFile(), mode);
     }
 

@@ -37,7 +37,7 @@ public final class DirectoryRemover {
         } catch (DirectoryNotEmptyException e) {
             if (!entriesOf(path).stream()
                     .map(DirectoryRemover::nameOf)
-                    .allMatch(OsGeneratedFileFilter::isForeign)) {
+                    .allMatch(OsGeneratedFileFilter::isOsGenerated)) {
                 throw e;
             }
             if (!deleteWithMetadata(path)) {

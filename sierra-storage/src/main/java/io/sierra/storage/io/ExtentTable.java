@@ -184,12 +184,12 @@ public final class ExtentTable {
     }
 
     /** Returns the index of the last extent that starts at or before a logical offset, or -1. */
-    public int pieceAt(long fileOffset) {
+    public int extentIndexAt(long fileOffset) {
         int low = 0;
         int high = count - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            if (startOf(middle) <= fileOffset) {
+            if (logicalStartOf(middle) <= fileOffset) {
                 low = middle + 1;
             } else {
                 high = middle - 1;
@@ -200,27 +200,27 @@ public final class ExtentTable {
 
     /** Returns the physical offset of a logical offset, or -1 if the file omits that byte. */
     public long physicalOffsetOf(long fileOffset) {
-        int piece = pieceAt(fileOffset);
+        int piece = extentIndexAt(fileOffset);
         if (piece < 0) {
             return -1;
         }
-        long offset = placeOf(piece) + fileOffset - startOf(piece);
-        return offset < endOf(piece) ? offset : -1;
+        long offset = physicalStartOf(piece) + fileOffset - logicalStartOf(piece);
+        return offset < physicalEndOf(piece) ? offset : -1;
     }
 
     /** Returns the logical offset at which an extent starts. */
-    public long startOf(int piece) {
+    public long logicalStartOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES);
     }
 
     /** Returns the physical offset at which an extent starts. */
-    public long placeOf(int piece) {
+    public long physicalStartOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES + Integer.BYTES);
     }
 
     /** Returns the physical offset at which an extent ends, exclusive. */
-    public long endOf(int piece) {
-        return piece == count - 1 ? piecesEnd : placeOf(piece + 1);
+    public long physicalEndOf(int piece) {
+        return piece == count - 1 ? piecesEnd : physicalStartOf(piece + 1);
     }
 
     private long bytes(long offset) {

@@ -60,7 +60,7 @@ public final class FileAccess {
     /** Creates or truncates a regular file, to which others then have no access. */
     public static OutputStream newOutputStream(Path file) throws IOException {
         if (Files.exists(file)) {
-            restrict(file.toRealPath());
+            restrictAccess(file.toRealPath());
         }
         return Channels.newOutputStream(open(file, CREATE, TRUNCATE_EXISTING, WRITE));
     }
@@ -83,7 +83,7 @@ public final class FileAccess {
      * entries at the top, which guard all files below them, so the time does not grow with the
      * data.
      */
-    public static void restrictContents(Path directory) {
+    public static void restrictAccessToContents(Path directory) {
         if (Files.exists(directory.resolve("store-id"))) {
             restrictEntries(directory, IN_BACKUP_TARGET);
             return;
@@ -98,7 +98,7 @@ public final class FileAccess {
     private static void restrictEntries(Path directory, Pattern names) {
         for (Path entry : entriesOf(directory)) {
             if (names.matcher(String.valueOf(entry.getFileName())).matches()) {
-                restrict(entry);
+                restrictAccess(entry);
             }
         }
     }
@@ -118,7 +118,7 @@ public final class FileAccess {
      * as setgid. Does not follow a link. Only warns if the mode cannot be changed, because some
      * mounts have fixed modes.
      */
-    public static void restrict(Path path) {
+    public static void restrictAccess(Path path) {
         try {
             if (hasModes(path) && !Files.isSymbolicLink(path)) {
                 int mode = (int) Files.getAttribute(path, MODE);

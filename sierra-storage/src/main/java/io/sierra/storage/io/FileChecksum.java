@@ -15,7 +15,7 @@ public record FileChecksum(
     public static FileChecksum of(DeviceFile opened) throws IOException {
         try (opened;
                 Arena arena = Arena.ofConfined()) {
-            DeviceFile file = opened.stored();
+            DeviceFile file = opened.physicalFile();
             long length = file.size();
             ByteBuffer chunk = arena.allocate(CHUNK_BYTES, Device.MAX_BLOCK_BYTES).asByteBuffer();
             CRC32C crc = new CRC32C();

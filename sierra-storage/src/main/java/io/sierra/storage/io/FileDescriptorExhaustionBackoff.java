@@ -34,7 +34,7 @@ public final class FileDescriptorExhaustionBackoff {
     private static boolean lacksDescriptors(Throwable failure) {
         Throwable cause = failure.getCause();
         return (failure instanceof IOException io
-                        && StorageUnavailableException.lacksDescriptors(io))
+                        && StorageUnavailableException.isOutOfFileDescriptors(io))
                 || (cause != null && lacksDescriptors(cause));
     }
 }

@@ -96,11 +96,11 @@ public final class FileDevice implements Device {
         if (lock != null)
             throw new IllegalStateException("this device already holds the lock on " + directory);
         lock = taken;
-        FileAccess.restrictContents(directory);
+        FileAccess.restrictAccessToContents(directory);
     }
 
     @Override
-    public void requireLock() throws IOException {
+    public void requireLockHeld() throws IOException {
         DirectoryLock held = lock;
         if (held != null) held.requireHeld();
     }
@@ -113,9 +113,9 @@ public final class FileDevice implements Device {
     @Override
     public DeviceFile create(String path) throws IOException {
         DeviceFile file =
-                InodeExhaustionDetector.explaining(
+                InodeExhaustionDetector.runWithDiagnosis(
                         () -> openChannel(path, CREATE_NEW, READ, WRITE));
-        FileOwnership.assign(resolve(path));
+        FileOwnership.assignOwner(resolve(path));
         return file;
     }
 
@@ -134,13 +134,13 @@ public final class FileDevice implements Device {
         if (file == null) {
             return cached;
         }
-        if (!cached.isInPlace()) {
+        if (!cached.isStillAtPath()) {
             file.close(); // the file was just replaced, possibly in another format
             return cached;
         }
-        CompressedSegment compression = cached.compression();
+        CompressedSegment compression = cached.compressedSegment();
         if (compression != null) {
-            return new CompressedFile(cached.stored(), file, compression);
+            return new CompressedFile(cached.physicalFile(), file, compression);
         }
         cached.close();
         return file;
@@ -164,7 +164,7 @@ public final class FileDevice implements Device {
 
     @Override
     public DeviceFile openForReading(String path) throws IOException {
-        return PackedSegmentFile.of(openChannel(path, READ), path);
+        return PackedSegmentFile.wrapIfPacked(openChannel(path, READ), path);
     }
 
     private DeviceFile openChannel(String path, OpenOption... options) throws IOException {
@@ -181,7 +181,7 @@ public final class FileDevice implements Device {
             throw new NoSuchFileException(file.toString(), null, "no such file");
         } catch (FileSystemException e) {
             SymlinkChecker.requireTarget(file); // a dead network mount fails with other errors
-            throw StorageUnavailableException.lacksDescriptors(e)
+            throw StorageUnavailableException.isOutOfFileDescriptors(e)
                     ? new StorageUnavailableException(String.valueOf(e.getMessage()))
                     : e;
         }
@@ -209,7 +209,7 @@ public final class FileDevice implements Device {
             SymlinkChecker.requireTarget(resolveDirectory(path));
             return List.of();
         }
-        names.removeIf(OsGeneratedFileFilter::isForeign);
+        names.removeIf(OsGeneratedFileFilter::isOsGenerated);
         Collections.sort(names);
         return List.copyOf(names);
     }
@@ -228,7 +228,7 @@ public final class FileDevice implements Device {
 
     @Override
     public void restrictAccess(String path) {
-        FileAccess.restrict(resolveDirectory(path));
+        FileAccess.restrictAccess(resolveDirectory(path));
     }
 
     @Override
@@ -243,7 +243,7 @@ public final class FileDevice implements Device {
 
     /** Frees a large file on a background thread, because that takes about 0.5 s per gigabyte. */
     @Override
-    public void discard(String path) throws IOException {
+    public void deleteInBackground(String path) throws IOException {
         if (resolve(path).toFile().length() < LARGE_FILE_BYTES) {
             delete(path);
             return;
@@ -279,14 +279,14 @@ public final class FileDevice implements Device {
 
     @Override
     public void createLink(String path, String target) throws IOException {
-        FileOwnership.assign(
-                InodeExhaustionDetector.explaining(
+        FileOwnership.assignOwner(
+                InodeExhaustionDetector.runWithDiagnosis(
                         () -> Files.createSymbolicLink(resolve(path), Path.of(target))));
     }
 
     /** Opens another directory without resolving symbolic links, which may be redirected. */
     @Override
-    public Device outside(String other) throws IOException {
+    public Device openExternalDirectory(String other) throws IOException {
         Path path = Path.of(other).toAbsolutePath();
         boolean isDirectory;
         try {
@@ -303,7 +303,7 @@ public final class FileDevice implements Device {
 
     /** Identifies a directory without its device number, which may change at a reboot. */
     @Override
-    public String identityOf(String path) throws IOException {
+    public String directoryIdentityOf(String path) throws IOException {
         return identityBeforeTime(path)
                 + Files.readAttributes(resolveDirectory(path), BasicFileAttributes.class)
                         .creationTime();
@@ -321,7 +321,7 @@ public final class FileDevice implements Device {
         if (lacksBirthTime && hasInodes(found)) {
             return identity.startsWith(identityBeforeTime(path));
         }
-        return identity.equals(identityOf(path));
+        return identity.equals(directoryIdentityOf(path));
     }
 
     private String identityBeforeTime(String path) throws IOException {
@@ -334,7 +334,7 @@ public final class FileDevice implements Device {
 
     /** Combines the inode, the length and the modification time. */
     @Override
-    public long versionOf(String path) throws IOException {
+    public long modificationStampOf(String path) throws IOException {
         Path file = resolve(path);
         BasicFileAttributes attributes =
                 Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);

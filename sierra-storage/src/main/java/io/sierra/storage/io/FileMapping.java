@@ -58,8 +58,8 @@ final class FileMapping extends RefCounted {
         MemorySegment bytes;
         try (DeviceFile file = device.openForReading(path)) {
             bytes = file.mapAll(arena);
-            pieces = file.piecesIn(bytes);
-            compression = file.compression();
+            pieces = file.extentTableOf(bytes);
+            compression = file.compressedSegment();
         }
         slowPages = new PagePreloader(bytes);
         segment = bytes;
@@ -83,7 +83,7 @@ final class FileMapping extends RefCounted {
 
     /** Returns the page loader. Valid after {@link #load}. */
     PagePreloader slowPages() {
-        PagePreloader.refresh();
+        PagePreloader.invalidateResidencyCache();
         return Objects.requireNonNull(slowPages);
     }
 

@@ -29,12 +29,12 @@ public final class FileOwnership {
     private FileOwnership() {}
 
     /** Sets the data directory for the current thread, and for the threads that it creates. */
-    public static void useDataDirectory(Path directory) {
+    public static void setDataDirectory(Path directory) {
         DATA_DIRECTORY.set(directory);
     }
 
     /** Sets the owner of a new file, directory or link, if root has created it. */
-    public static void assign(Path created) {
+    public static void assignOwner(Path created) {
         if (!created.getFileSystem().supportedFileAttributeViews().contains("unix")) {
             return;
         }
@@ -71,7 +71,9 @@ public final class FileOwnership {
     /** Creates a directory that others cannot access, and sets its owner, unless it exists. */
     public static void createPrivateDirectory(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
-            assign(InodeExhaustionDetector.explaining(() -> FileAccess.createDirectory(directory)));
+            assignOwner(
+                    InodeExhaustionDetector.runWithDiagnosis(
+                            () -> FileAccess.createDirectory(directory)));
         }
     }
 
@@ -88,7 +90,9 @@ public final class FileOwnership {
             createDirectories(parent);
         }
         if (!Files.isDirectory(directory)) { // "new/.." exists as soon as its parent does
-            assign(InodeExhaustionDetector.explaining(() -> Files.createDirectories(directory)));
+            assignOwner(
+                    InodeExhaustionDetector.runWithDiagnosis(
+                            () -> Files.createDirectories(directory)));
         }
     }
 

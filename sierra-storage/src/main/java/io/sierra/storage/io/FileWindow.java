@@ -58,7 +58,7 @@ public final class FileWindow implements AutoCloseable {
         this.file = file;
         this.bytesRead = bytesRead;
         this.chunkBytes = chunkBytes;
-        this.blockBytes = Math.max(BLOCK_BYTES, file.blockBytes());
+        this.blockBytes = Math.max(BLOCK_BYTES, file.alignmentBytes());
     }
 
     /** Returns the bytes that are currently in the window. */
@@ -72,7 +72,7 @@ public final class FileWindow implements AutoCloseable {
     }
 
     /** Returns the file offset of the window's first byte, a multiple of 8. */
-    public long start() {
+    public long startOffset() {
         return start;
     }
 
@@ -86,7 +86,7 @@ public final class FileWindow implements AutoCloseable {
     }
 
     /** Loads a range into the window; returns false if the file ends before the range does. */
-    public boolean cover(long fileOffset, long lengthBytes) throws IOException {
+    public boolean tryLoad(long fileOffset, long lengthBytes) throws IOException {
         if (fileOffset < start || fileOffset + lengthBytes > end()) {
             long fileEnd = file.size();
             load(fileOffset, Math.clamp(fileEnd - fileOffset, 0, lengthBytes), fileEnd);
@@ -108,12 +108,12 @@ public final class FileWindow implements AutoCloseable {
                                     memory.asSlice(loaded, lengthBytes - loaded).asByteBuffer(),
                                     start + loaded));
         } catch (IOException _) {
-            forget(); // cover() repeats the read, and handles the error
+            invalidate(); // cover() repeats the read, and handles the error
         }
     }
 
     /** Discards the buffered bytes, so that the next access rereads. Unreadable ranges are kept. */
-    public void forget() {
+    public void invalidate() {
         setLength(0);
     }
 
@@ -123,7 +123,7 @@ public final class FileWindow implements AutoCloseable {
     }
 
     /** Returns the read error recorded for any block in [from, to), or null if there is none. */
-    public @Nullable String problemIn(long from, long to) {
+    public @Nullable String readErrorIn(long from, long to) {
         for (UnreadableRange part : unreadable) {
             if (part.start() < to && from < part.end()) {
                 return part.problem();
@@ -162,7 +162,7 @@ public final class FileWindow implements AutoCloseable {
     }
 
     private int read(long from, int length) throws IOException {
-        if (problemIn(from, from + length) != null) {
+        if (readErrorIn(from, from + length) != null) {
             return readBlocks(from, length);
         }
         try {
@@ -178,7 +178,7 @@ public final class FileWindow implements AutoCloseable {
     private int readBlocks(long from, int maxLength) throws IOException {
         int length = Math.clamp(file.size() - from, 0, maxLength);
         for (int at = 0; at < length; at += blockBytes) {
-            if (problemIn(from + at, from + at + blockBytes) != null) {
+            if (readErrorIn(from + at, from + at + blockBytes) != null) {
                 memory.asSlice(at, blockBytes).fill(UNREADABLE);
                 continue;
             }
@@ -207,7 +207,7 @@ public final class FileWindow implements AutoCloseable {
                 throw e;
             }
             hasWaited = true;
-            file.awaitEndOfErrors();
+            file.backOffBeforeRetry();
             return file.read(block.clear(), offset);
         }
     }

@@ -19,7 +19,7 @@ public abstract class ForwardingFile implements DeviceFile {
 
     /** Not forwarded, because access to the physical file would then bypass the view. */
     @Override
-    public abstract DeviceFile stored();
+    public abstract DeviceFile physicalFile();
 
     @Override
     public String name() {
@@ -27,8 +27,8 @@ public abstract class ForwardingFile implements DeviceFile {
     }
 
     @Override
-    public int blockBytes() {
-        return file.blockBytes();
+    public int alignmentBytes() {
+        return file.alignmentBytes();
     }
 
     @Override
@@ -57,8 +57,8 @@ public abstract class ForwardingFile implements DeviceFile {
     }
 
     @Override
-    public void awaitEndOfErrors() {
-        file.awaitEndOfErrors();
+    public void backOffBeforeRetry() {
+        file.backOffBeforeRetry();
     }
 
     @Override
@@ -67,8 +67,8 @@ public abstract class ForwardingFile implements DeviceFile {
     }
 
     @Override
-    public boolean isInPlace() {
-        return file.isInPlace();
+    public boolean isStillAtPath() {
+        return file.isStillAtPath();
     }
 
     @Override
@@ -82,18 +82,18 @@ public abstract class ForwardingFile implements DeviceFile {
     }
 
     @Override
-    public @Nullable ExtentTable piecesIn(MemorySegment mapped) {
-        return file.piecesIn(mapped);
+    public @Nullable ExtentTable extentTableOf(MemorySegment mapped) {
+        return file.extentTableOf(mapped);
     }
 
     @Override
-    public @Nullable CompressedSegment compression() {
-        return file.compression();
+    public @Nullable CompressedSegment compressedSegment() {
+        return file.compressedSegment();
     }
 
     @Override
-    public boolean hasReplacedBytes() {
-        return file.hasReplacedBytes();
+    public boolean hadDecompressionErrors() {
+        return file.hadDecompressionErrors();
     }
 
     @Override

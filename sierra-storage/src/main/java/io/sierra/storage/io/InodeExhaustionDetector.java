@@ -31,7 +31,7 @@ public final class InodeExhaustionDetector {
     private InodeExhaustionDetector() {}
 
     /** Creates a file, directory or link. If no inode is left, the exception says so. */
-    public static <T> T explaining(Creation<T> creation) throws IOException {
+    public static <T> T runWithDiagnosis(Creation<T> creation) throws IOException {
         try {
             return creation.run();
         } catch (FileSystemException e) {
@@ -50,7 +50,7 @@ public final class InodeExhaustionDetector {
     }
 
     /** Returns true if a failure reports a lack of inodes. */
-    public static boolean isCauseOf(IOException failure) {
+    public static boolean isInodeExhaustion(IOException failure) {
         return String.valueOf(failure.getMessage()).contains(EXPLANATION);
     }
 

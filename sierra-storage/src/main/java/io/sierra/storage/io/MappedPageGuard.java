@@ -47,7 +47,7 @@ public final class MappedPageGuard {
     }
 
     /** Rounds an offset up to a page boundary. The segment itself need not be page-aligned. */
-    public static long startOfPage(MemorySegment mapped, long offset) {
+    public static long alignUpToPage(MemorySegment mapped, long offset) {
         return offset + (-(mapped.address() + offset) & (PAGE_BYTES - 1));
     }
 
@@ -58,7 +58,7 @@ public final class MappedPageGuard {
      * @throws InternalError if a page cannot be read
      */
     public static void requireReadable(MemorySegment mapped, long start, long end, byte[] copy) {
-        for (long at = start; at < end; at = startOfPage(mapped, at + 1)) {
+        for (long at = start; at < end; at = alignUpToPage(mapped, at + 1)) {
             copy[0] = UNTOUCHED;
             MemorySegment.copy(mapped, ValueLayout.JAVA_BYTE, at, copy, 0, 1);
             if (copy[0] == UNTOUCHED) {

@@ -54,7 +54,7 @@ public final class MappingCache implements AutoCloseable {
         this.device = device;
         this.maxMappings = maxMappings;
         // Initializes the class now: if that met a full heap, the class would stay unusable.
-        PagePreloader.refresh();
+        PagePreloader.invalidateResidencyCache();
     }
 
     /**
@@ -246,7 +246,7 @@ public final class MappingCache implements AutoCloseable {
         /**
          * Returns the extent table if the file is {@linkplain PackedSegmentFile packed}, or null.
          */
-        public @Nullable ExtentTable pieces() {
+        public @Nullable ExtentTable extentTable() {
             return mapping.pieces();
         }
 
@@ -259,7 +259,7 @@ public final class MappingCache implements AutoCloseable {
         }
 
         /** Returns the loader through which pages must be fetched before use. */
-        public PagePreloader slowPages() {
+        public PagePreloader pagePreloader() {
             return mapping.slowPages();
         }
 
@@ -269,7 +269,7 @@ public final class MappingCache implements AutoCloseable {
         }
 
         /** Returns another lease on the same mapping, which must be closed separately. */
-        public Lease share() {
+        public Lease duplicate() {
             if (released.get() || !mapping.tryRetain()) {
                 throw new IllegalStateException("lease of " + mapping.path() + " is closed");
             }

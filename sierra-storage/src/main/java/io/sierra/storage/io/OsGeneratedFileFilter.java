@@ -61,7 +61,7 @@ public final class OsGeneratedFileFilter {
     private OsGeneratedFileFilter() {}
 
     /** Returns true if a directory entry with this name is ignored. */
-    public static boolean isForeign(String name) {
+    public static boolean isOsGenerated(String name) {
         String lower = lowercase(name);
         return isMetadataFile(lower)
                 || isMetadataDirectory(lower)
@@ -70,8 +70,8 @@ public final class OsGeneratedFileFilter {
     }
 
     /** Returns true if an object's key names an ignored entry, or lies below such an entry. */
-    public static boolean isForeignKey(String key) {
-        return Arrays.stream(key.split("/", -1)).anyMatch(OsGeneratedFileFilter::isForeign);
+    public static boolean isOsGeneratedKey(String key) {
+        return Arrays.stream(key.split("/", -1)).anyMatch(OsGeneratedFileFilter::isOsGenerated);
     }
 
     /** Returns true for a file that only describes its directory or the files in the directory. */

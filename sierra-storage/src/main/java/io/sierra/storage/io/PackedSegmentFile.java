@@ -20,22 +20,22 @@ public final class PackedSegmentFile extends CompactedFileView {
     }
 
     /** Wraps a file if it is a packed segment file; otherwise returns it unchanged. */
-    static DeviceFile of(DeviceFile file, String path) {
-        return path.endsWith(SUFFIX) ? of(file) : file;
+    static DeviceFile wrapIfPacked(DeviceFile file, String path) {
+        return path.endsWith(SUFFIX) ? wrapIfPacked(file) : file;
     }
 
     /**
      * Wraps a segment file of any name if it is packed or compressed; otherwise returns it
      * unchanged. Retries after an I/O error, because such a file looks corrupt without its wrapper.
      */
-    public static DeviceFile of(DeviceFile file) {
+    public static DeviceFile wrapIfPacked(DeviceFile file) {
         if (file.isPacked()) {
             return file;
         }
         try {
             return tryToWrap(file);
         } catch (IOException _) {
-            file.awaitEndOfErrors();
+            file.backOffBeforeRetry();
         }
         try {
             return tryToWrap(file);
@@ -67,17 +67,21 @@ public final class PackedSegmentFile extends CompactedFileView {
     public int read(ByteBuffer target, long fileOffset) throws IOException {
         int length = Math.clamp(size() - fileOffset, 0, target.remaining());
         int start = target.position();
-        int piece = table.pieceAt(fileOffset);
+        int piece = table.extentIndexAt(fileOffset);
         for (int done = 0; done < length; ) {
             long at = fileOffset + done;
-            long end = piece < 0 ? 0 : table.startOf(piece) + lengthOf(piece);
+            long end = piece < 0 ? 0 : table.logicalStartOf(piece) + lengthOf(piece);
             if (at < end) {
                 int part = (int) Math.min(length - done, end - at);
-                long physicalOffset = table.placeOf(piece) + at - table.startOf(piece);
+                long physicalOffset =
+                        table.physicalStartOf(piece) + at - table.logicalStartOf(piece);
                 file.read(target.slice(start + done, part), physicalOffset);
                 done += part;
             } else {
-                long next = piece + 1 < table.count() ? table.startOf(piece + 1) : Long.MAX_VALUE;
+                long next =
+                        piece + 1 < table.count()
+                                ? table.logicalStartOf(piece + 1)
+                                : Long.MAX_VALUE;
                 int part = (int) Math.min(length - done, next - at);
                 target.put(start + done, new byte[part]);
                 done += part;
@@ -89,16 +93,16 @@ public final class PackedSegmentFile extends CompactedFileView {
     }
 
     private long lengthOf(int piece) {
-        return table.endOf(piece) - table.placeOf(piece);
+        return table.physicalEndOf(piece) - table.physicalStartOf(piece);
     }
 
     @Override
-    public DeviceFile stored() {
+    public DeviceFile physicalFile() {
         return file;
     }
 
     @Override
-    public ExtentTable piecesIn(MemorySegment mapped) {
+    public ExtentTable extentTableOf(MemorySegment mapped) {
         return table.in(mapped);
     }
 

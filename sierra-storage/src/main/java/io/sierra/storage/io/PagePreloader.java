@@ -58,7 +58,7 @@ public final class PagePreloader {
      * Returns a loader for a scan of the same file. The loader reads ahead, within the {@link
      * ScannedPageEvictor}.
      */
-    public PagePreloader sequential(boolean isBackwards) {
+    public PagePreloader forSequentialScan(boolean isBackwards) {
         return new PagePreloader(mapped, firstKey, isBackwards ? -1 : 1, trustsMincore);
     }
 
@@ -73,12 +73,12 @@ public final class PagePreloader {
     }
 
     /** Discards outdated knowledge of resident pages. Call before each series of accesses. */
-    public static void refresh() {
+    public static void invalidateResidencyCache() {
         PageResidencyCache.expire(System.nanoTime());
     }
 
     /** Returns true if one thread can keep many disk reads in flight on this platform. */
-    public static boolean readsConcurrently() {
+    public static boolean supportsConcurrentReads() {
         return SystemCall.IS_AVAILABLE;
     }
 
@@ -100,13 +100,13 @@ public final class PagePreloader {
 
     /** Blocks until a range of the file is in memory. The range is clamped to the file. */
     public void fetch(long start, long end) {
-        if (!request(start, end)) {
+        if (!checkOrStartFetch(start, end)) {
             await(Math.max(0, start), Math.min(end, mapped.byteSize()));
         }
     }
 
     /** Returns true if a range of the file is in memory, and otherwise starts reading the range. */
-    public boolean request(long start, long end) {
+    public boolean checkOrStartFetch(long start, long end) {
         return !isEnabled
                 || isKnownResident(start, end)
                 || requestChunks(Math.max(0, start), Math.min(end, mapped.byteSize()));
@@ -128,7 +128,7 @@ public final class PagePreloader {
     }
 
     private boolean requestChunks(long start, long end) {
-        refresh();
+        invalidateResidencyCache();
         boolean isResident = true;
         for (long chunk = start >> CHUNK_SHIFT;
                 start < end && chunk << CHUNK_SHIFT < end;

@@ -41,8 +41,8 @@ public class PathRemappingDevice implements Device {
     }
 
     @Override
-    public long versionOf(String path) throws IOException {
-        return device.versionOf(physical.apply(path));
+    public long modificationStampOf(String path) throws IOException {
+        return device.modificationStampOf(physical.apply(path));
     }
 
     @Override

@@ -18,7 +18,7 @@ public final class ScratchDirectory implements AutoCloseable {
         Device created = device;
         if (created == null) {
             directory =
-                    InodeExhaustionDetector.explaining(
+                    InodeExhaustionDetector.runWithDiagnosis(
                             () -> Files.createTempDirectory("sierradb-index"));
             created = FileDevice.open(directory);
             device = created;

@@ -21,7 +21,7 @@ public final class StorageUnavailableException extends IOException {
      * Returns true if the process or the system has no free file descriptor. The JDK exposes no
      * error code.
      */
-    public static boolean lacksDescriptors(IOException failure) {
+    public static boolean isOutOfFileDescriptors(IOException failure) {
         String text = String.valueOf(failure.getMessage());
         return text.contains("Too many open files")
                 || text.contains("No file descriptors"); // glibc, musl

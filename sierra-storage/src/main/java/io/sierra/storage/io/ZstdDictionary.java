@@ -92,7 +92,7 @@ public final class ZstdDictionary extends RefCounted {
 
         private static final int RETAINED_INPUT_BYTES = 2_048;
 
-        private final ByteBuffer input = CompressedLayout.buffer(RETAINED_INPUT_BYTES);
+        private final ByteBuffer input = CompressedLayout.allocateBuffer(RETAINED_INPUT_BYTES);
         private final ZstdDecompressCtx zstd = new ZstdDecompressCtx();
         private @Nullable ZstdDictionary current;
 
@@ -118,7 +118,8 @@ public final class ZstdDictionary extends RefCounted {
 
         int decompress(byte[] block, int offset, int lengthBytes, byte[] target) {
             int length = ZstdBlockCompressor.HEADER_BYTES + lengthBytes;
-            ByteBuffer frame = length <= input.capacity() ? input : CompressedLayout.buffer(length);
+            ByteBuffer frame =
+                    length <= input.capacity() ? input : CompressedLayout.allocateBuffer(length);
             frame.putLong(0, FRAME_HEADER)
                     .putInt(
                             ZstdBlockCompressor.BLOCK_HEADER_OFFSET,

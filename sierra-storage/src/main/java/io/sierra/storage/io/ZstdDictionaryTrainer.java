@@ -31,7 +31,8 @@ public final class ZstdDictionaryTrainer {
     private static final int TEXT_BYTES_PER_DICTIONARY_BYTE = 48;
 
     private final RandomGenerator random = new SplittableRandom(0);
-    private final ByteBuffer text = CompressedLayout.buffer(CompressedLayout.MAX_FRAME_BYTES);
+    private final ByteBuffer text =
+            CompressedLayout.allocateBuffer(CompressedLayout.MAX_FRAME_BYTES);
     private final List<byte[]> samples = new ArrayList<>();
     private int sampledBytes;
     private long framesPerSample = 1;

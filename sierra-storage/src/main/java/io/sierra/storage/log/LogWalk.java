@@ -35,13 +35,13 @@ import org.jspecify.annotations.Nullable;
 public final class LogWalk {
     /** Receives the walk's findings in file order. */
     public interface Listener {
-        /** Returns true if {@link #onConfirmed} needs the entries' events. */
+        /** Returns true if {@link #onCommitted} needs the entries' events. */
         default boolean needsEvents() {
             return false;
         }
 
         /** Returns true to stop reading a log at its first lost entry; false to skip gaps. */
-        default boolean stopsAtLosses() {
+        default boolean shouldStopAtFirstLoss() {
             return false;
         }
 
@@ -52,9 +52,9 @@ public final class LogWalk {
         default void onEntry(FrameReader entry) {}
 
         /** Called when an entry is known to be committed. */
-        default void onConfirmed(int partitionId, UncommittedEntry entry) {}
+        default void onCommitted(int partitionId, UncommittedEntry entry) {}
 
-        default void onDamage(CorruptRange damage) {}
+        default void onCorruption(CorruptRange corruption) {}
 
         default void onGap(PartitionLogGap gap) {}
     }
@@ -63,11 +63,11 @@ public final class LogWalk {
         final PartitionLogTracker<UncommittedEntry> entries;
         final Consumer<UncommittedEntry> confirmed;
 
-        /** True if the log comes from {@link #followInto}. */
+        /** True if the log comes from {@link #trackPartition}. */
         final boolean belongsToCaller;
 
-        /** Number of {@link #damages} that precede this log's last entry or position. */
-        int passedDamages;
+        /** Number of {@link #corruptions} that precede this log's last entry or position. */
+        int passedCorruptions;
 
         /** True if a checkpoint marked the partition as corrupt, and no entry has followed. */
         boolean isMarked;
@@ -77,17 +77,17 @@ public final class LogWalk {
         LogState(PartitionLogTracker<UncommittedEntry> entries, boolean belongsToCaller) {
             this.entries = entries;
             this.belongsToCaller = belongsToCaller;
-            this.confirmed = entry -> listener.onConfirmed(entries.partitionId(), entry);
+            this.confirmed = entry -> listener.onCommitted(entries.partitionId(), entry);
         }
 
         boolean isStopped() {
-            return loss != null && listener.stopsAtLosses();
+            return loss != null && listener.shouldStopAtFirstLoss();
         }
     }
 
     private final Listener listener;
     private final Map<Integer, LogState> logs = new HashMap<>();
-    private final List<CorruptRange> damages = new ArrayList<>();
+    private final List<CorruptRange> corruptions = new ArrayList<>();
 
     private boolean hasSeenFrame;
 
@@ -101,12 +101,12 @@ public final class LogWalk {
      * Adds a partition, whose entries are replayed into the caller's empty log. That log also
      * learns the commits that only a replicas frame records.
      */
-    public void followInto(PartitionLogTracker<UncommittedEntry> entries) {
+    public void trackPartition(PartitionLogTracker<UncommittedEntry> entries) {
         logs.put(entries.partitionId(), new LogState(entries, /* belongsToCaller= */ true));
     }
 
     /** Adds the partitions that a frame mentions, for callers that do not know them in advance. */
-    public void followAllIn(FrameReader frame) {
+    public void trackPartitionsIn(FrameReader frame) {
         if (frame.kind() == FrameKind.CHECKPOINT) {
             frame.checkpoint().forEach(position -> add(position.partitionId()));
         } else if (frame.kind().isLogEntry()) {
@@ -121,16 +121,16 @@ public final class LogWalk {
     }
 
     /** Restores the logs from a bookmark, and positions {@code frames} at the bookmark. */
-    public void beginAt(RecoveryBookmark bookmark, FrameWalk frames) throws IOException {
+    public void resumeAt(RecoveryBookmark bookmark, FrameWalk frames) throws IOException {
         bookmark.positions().forEach(this::adopt);
         for (long offset : bookmark.unconfirmed()) {
-            step(frames.from(offset));
+            step(frames.startingAt(offset));
         }
-        frames.from(bookmark.fileOffset());
+        frames.startingAt(bookmark.fileOffset());
     }
 
     /** Replays all remaining frames. */
-    public void read(FrameWalk frames) throws IOException {
+    public void replayAll(FrameWalk frames) throws IOException {
         boolean hasMore = true;
         while (hasMore) {
             hasMore = step(frames);
@@ -141,39 +141,39 @@ public final class LogWalk {
         if (!frames.next()) {
             return false;
         }
-        CorruptRange damage = frames.damage();
-        if (damage == null) {
-            follow(frames.frame());
+        CorruptRange corruption = frames.corruptRange();
+        if (corruption == null) {
+            replayFrame(frames.frame());
         } else {
-            noteDamage(damage);
+            recordCorruption(corruption);
         }
         return true;
     }
 
     /** Applies the next valid frame. */
-    public void follow(FrameReader frame) {
+    public void replayFrame(FrameReader frame) {
         listener.onFrame(frame);
         switch (frame.kind()) {
             case CHECKPOINT -> onCheckpoint(frame);
             case EVENTS, ERASED, TERM_START, LOST, GONE, CONFIGURATION -> onEntry(frame);
-            case REPLICAS -> frame.replicas().forEach(this::onReplica);
+            case REPLICAS -> frame.replicaStates().forEach(this::onReplica);
             case DURABLE_END, FILLER -> {}
         }
         hasSeenFrame = true;
     }
 
     /** Records the next corrupt range, which may also be a bad segment header or a missing file. */
-    public void noteDamage(CorruptRange damage) {
-        damages.add(damage);
-        CorruptRange.Header entry = damage.entry();
+    public void recordCorruption(CorruptRange corruption) {
+        corruptions.add(corruption);
+        CorruptRange.Header entry = corruption.entryHeader();
         if (entry != null) {
-            noteLoss(entry.partitionId(), damage.problem());
+            recordLoss(entry.partitionId(), corruption.problem());
         }
-        listener.onDamage(damage);
+        listener.onCorruption(corruption);
     }
 
     /** Records that a partition has lost entries. The first reason is kept. */
-    public void noteLoss(int partitionId, String reason) {
+    public void recordLoss(int partitionId, String reason) {
         LogState log = logs.get(partitionId);
         if (log != null && log.loss == null) {
             log.loss = reason;
@@ -184,7 +184,8 @@ public final class LogWalk {
         int segment = frame.segment().segmentNumber();
         boolean isFirstSegment =
                 !hasSeenFrame
-                        && (damages.isEmpty() || damages.getFirst().segmentNumber() == segment);
+                        && (corruptions.isEmpty()
+                                || corruptions.getFirst().segmentNumber() == segment);
         if (isFirstSegment && segment > 0) { // no earlier position is known
             frame.checkpoint().forEach(this::adopt);
             return;
@@ -192,8 +193,8 @@ public final class LogWalk {
         Map<Integer, Position> named = new HashMap<>();
         frame.checkpoint().forEach(position -> named.put(position.partitionId(), position));
         logs.forEach((id, log) -> {
-            Position position = named.getOrDefault(id, Position.none(id));
-            if (position.damaged()) {
+            Position position = named.getOrDefault(id, Position.empty(id));
+            if (position.corrupted()) {
                 log.isMarked = true; // this position is where the loss was detected
             } else if (!named.containsKey(id) && log.entries.lastLogIndex() > 0) {
                 noteGap(
@@ -201,7 +202,7 @@ public final class LogWalk {
                         position,
                         "partition %d has entries but no recorded position".formatted(id));
             } else {
-                String misfit = log.entries.misfitOf(position);
+                String misfit = log.entries.mismatchReason(position);
                 if (misfit != null) {
                     noteGap(frame, position, misfit);
                 }
@@ -215,8 +216,8 @@ public final class LogWalk {
         if (log != null) {
             moveTo(log, position);
         }
-        if (position.damaged()) {
-            noteLoss(
+        if (position.corrupted()) {
+            recordLoss(
                     position.partitionId(),
                     "partition %d has lost entries in an older segment"
                             .formatted(position.partitionId()));
@@ -224,9 +225,9 @@ public final class LogWalk {
     }
 
     private void moveTo(LogState log, Position position) {
-        log.entries.moveTo(position);
-        log.isMarked = position.damaged();
-        log.passedDamages = damages.size();
+        log.entries.resetTo(position);
+        log.isMarked = position.corrupted();
+        log.passedCorruptions = corruptions.size();
     }
 
     private void onEntry(FrameReader frame) {
@@ -234,7 +235,7 @@ public final class LogWalk {
         if (log == null || log.isStopped()) {
             return;
         }
-        String misfit = log.entries.misfitOf(frame);
+        String misfit = log.entries.mismatchReason(frame);
         if (misfit != null) {
             noteGap(frame, Position.before(frame), misfit + ": entries are missing");
             if (log.isStopped()) {
@@ -246,18 +247,18 @@ public final class LogWalk {
                         ? UncommittedEntry.of(frame)
                         : UncommittedEntry.withoutEvents(frame);
         if (misfit == null) {
-            log.entries.take(entry, frame.digest());
+            log.entries.append(entry, frame.digest());
             listener.onEntry(frame);
         } else {
-            log.entries.endAt(null, log.confirmed);
-            log.entries.skipPast(entry, frame.digest());
+            log.entries.endSegmentAt(null, log.confirmed);
+            log.entries.appendAfterGap(entry, frame.digest());
             listener.onEntry(frame);
             log.confirmed.accept(entry);
         }
         // Keeps the uncommitted suffix short, however long the segment is.
-        log.entries.confirmBelow(frame.watermark(), log.confirmed);
+        log.entries.commitBelowSequence(frame.watermark(), log.confirmed);
         log.isMarked = false;
-        log.passedDamages = damages.size();
+        log.passedCorruptions = corruptions.size();
     }
 
     /**
@@ -268,53 +269,57 @@ public final class LogWalk {
     private void onReplica(ReplicaState state) {
         LogState log = logs.get(state.partitionId());
         if (log != null && log.belongsToCaller) {
-            log.entries.confirmBelow(state.watermark(), log.confirmed);
+            log.entries.commitBelowSequence(state.watermark(), log.confirmed);
         }
     }
 
     private void noteGap(FrameReader frame, Position next, String misfit) {
         int id = next.partitionId();
-        noteLoss(id, "%s at offset %d: %s".formatted(frame.file(), frame.fileOffset(), misfit));
+        recordLoss(
+                id, "%s at offset %d: %s".formatted(frame.fileName(), frame.fileOffset(), misfit));
         long location = FrameLocation.pack(frame.segment().segmentNumber(), frame.fileOffset());
-        listener.onGap(new PartitionLogGap(positionOf(id), next, location, misfit, doubtsOf(id)));
+        listener.onGap(
+                new PartitionLogGap(positionOf(id), next, location, misfit, suspectRangesOf(id)));
     }
 
     /**
-     * Ends a segment and commits its entries, see {@link PartitionLogTracker#endAt}.
+     * Ends a segment and commits its entries, see {@link PartitionLogTracker#endSegmentAt}.
      *
      * @param end null to commit all entries
      */
     public void endSegment(@Nullable SegmentEnd end) {
         logs.forEach((id, log) ->
-                log.entries.endAt(end == null ? null : end.positionOf(id), log.confirmed));
+                log.entries.endSegmentAt(end == null ? null : end.positionOf(id), log.confirmed));
     }
 
     /** Returns the first proof that the partition has lost entries, or null if there is none. */
-    public @Nullable String lossOf(int partitionId) {
+    public @Nullable String lossReasonOf(int partitionId) {
         return logOf(partitionId).loss;
     }
 
     /** Returns the corrupt ranges that may hide entries after the partition's last entry. */
-    public List<CorruptRange> doubtsOf(int partitionId) {
-        return damages.subList(logOf(partitionId).passedDamages, damages.size()).stream()
-                .filter(damage -> damage.mayHold(partitionId))
+    public List<CorruptRange> suspectRangesOf(int partitionId) {
+        return corruptions
+                .subList(logOf(partitionId).passedCorruptions, corruptions.size())
+                .stream()
+                .filter(corruption -> corruption.mayContainPartition(partitionId))
                 .toList();
     }
 
     /** Returns true if the partition has neither a proven nor a possible loss. */
-    public boolean isWhole(int partitionId) {
-        return lossOf(partitionId) == null && doubtsOf(partitionId).isEmpty();
+    public boolean isIntact(int partitionId) {
+        return lossReasonOf(partitionId) == null && suspectRangesOf(partitionId).isEmpty();
     }
 
     /** Returns true if the position can be the committed end of its partition's log. */
-    public boolean fits(Position position) {
+    public boolean isValidLogEnd(Position position) {
         LogState log = logs.get(position.partitionId());
-        return log != null && log.entries.misfitOf(position) == null;
+        return log != null && log.entries.mismatchReason(position) == null;
     }
 
     /** Returns the partition's position after its last entry, committed or not. */
     public Position positionOf(int partitionId) {
-        return logOf(partitionId).entries.position(/* damaged= */ false);
+        return logOf(partitionId).entries.endPosition(/* corrupted= */ false);
     }
 
     /** Returns the positions of all non-empty or corrupt partitions, by ascending id. */
@@ -322,7 +327,7 @@ public final class LogWalk {
         return new TreeMap<>(logs)
                 .values().stream()
                         .filter(log -> log.isMarked || log.entries.lastLogIndex() > 0)
-                        .map(log -> log.entries.position(log.isMarked))
+                        .map(log -> log.entries.endPosition(log.isMarked))
                         .toList();
     }
 

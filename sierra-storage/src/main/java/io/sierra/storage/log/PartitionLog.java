@@ -48,7 +48,7 @@ public final class PartitionLog {
     /** The last watermark that was written in a frame other than a log entry. */
     private long persistedWatermark;
 
-    @Published private volatile @Nullable String damage;
+    @Published private volatile @Nullable String corruption;
 
     /** Whether an offline partition can be healed from other replicas. */
     private final boolean isReplica;
@@ -63,8 +63,8 @@ public final class PartitionLog {
     /** True if an entry with events was ever appended, even if that entry was later replaced. */
     @Published private volatile boolean hasHadEvents;
 
-    /** Set before {@link #damage}, and shared by the logs of an open bucket. */
-    @Published private volatile AtomicBoolean isAnyDamaged = new AtomicBoolean();
+    /** Set before {@link #corruption}, and shared by the logs of an open bucket. */
+    @Published private volatile AtomicBoolean isAnyCorrupt = new AtomicBoolean();
 
     /** Creates an empty log. {@code onFailure} gets the partition id when it goes offline. */
     public PartitionLog(int partitionId, IntConsumer onFailure) {
@@ -78,10 +78,11 @@ public final class PartitionLog {
     }
 
     /** Returns the committed position of each non-empty log. */
-    public static List<SegmentCheckpoint.Position> positions(Collection<PartitionLog> logs) {
+    public static List<SegmentCheckpoint.Position> committedPositions(
+            Collection<PartitionLog> logs) {
         return logs.stream()
                 .filter(log -> !log.isEmpty())
-                .map(PartitionLog::confirmedPosition)
+                .map(PartitionLog::committedPosition)
                 .toList();
     }
 
@@ -91,13 +92,14 @@ public final class PartitionLog {
     }
 
     /** Captures the state of the logs at a file offset, so that recovery can start there. */
-    public static RecoveryBookmark bookmark(long fileOffset, Collection<PartitionLog> logs) {
+    public static RecoveryBookmark createRecoveryBookmark(
+            long fileOffset, Collection<PartitionLog> logs) {
         return new RecoveryBookmark(
                 fileOffset,
-                positions(logs),
+                committedPositions(logs),
                 replicaStates(logs),
                 logs.stream()
-                        .flatMap(log -> log.unconfirmed().stream())
+                        .flatMap(log -> log.uncommittedEntries().stream())
                         .map(UncommittedEntry::fileOffset)
                         .toList());
     }
@@ -111,8 +113,8 @@ public final class PartitionLog {
     }
 
     /** Takes over the watermark that readers know from before the bucket was reopened. */
-    public void succeed(PartitionLog previous) {
-        previous.watermark.resetTo(watermark.end());
+    public void inheritWatermark(PartitionLog previous) {
+        previous.watermark.resetTo(watermark.endSequence());
         watermark = previous.watermark;
         replicatedNanos = previous.replicatedNanos;
         lostRuns.putAll(previous.lostRuns.headMap(lastLogIndex(), /* inclusive= */ true));
@@ -123,8 +125,8 @@ public final class PartitionLog {
         return entries.lastLogIndex();
     }
 
-    public long confirmedLogIndex() {
-        return entries.confirmedIndex();
+    public long committedLogIndex() {
+        return entries.committedIndex();
     }
 
     public long nextSequence() {
@@ -132,13 +134,13 @@ public final class PartitionLog {
     }
 
     /** Returns the last entry's digest, which the next entry stores as its chain value. */
-    public int digest() {
-        return entries.digest();
+    public int lastDigest() {
+        return entries.lastDigest();
     }
 
     /** Returns why the partition is offline, or null. */
-    public @Nullable String damage() {
-        return damage;
+    public @Nullable String offlineReason() {
+        return corruption;
     }
 
     /** Takes the partition offline. The first reason is kept. */
@@ -157,58 +159,58 @@ public final class PartitionLog {
      * Returns true if the log cannot continue without a repair of the open segment or its
      * checkpoint.
      */
-    public boolean hasUnknownEnd() {
-        return isReplica ? hasUnknownEnd : damage != null;
+    public boolean hasUnknownLogEnd() {
+        return isReplica ? hasUnknownEnd : corruption != null;
     }
 
     /** Counts the calls of {@link #fail}, each of which may have left an index incomplete. */
-    public int failures() {
+    public int failureCount() {
         return failures.get();
     }
 
     /** Sets a flag if the partition is offline, or when it goes offline. */
-    public void reportDamageTo(AtomicBoolean flag) {
-        isAnyDamaged = flag;
-        if (damage != null) {
+    public void reportCorruptionTo(AtomicBoolean flag) {
+        isAnyCorrupt = flag;
+        if (corruption != null) {
             flag.set(true);
         }
     }
 
     /** Takes the partition offline while a segment is healed. The first reason is kept. */
     public void suspend(String reason) {
-        if (damage == null) {
-            isAnyDamaged.set(true);
-            damage = reason;
+        if (corruption == null) {
+            isAnyCorrupt.set(true);
+            corruption = reason;
             onFailure.accept(partitionId());
         }
     }
 
     /** Returns true if the log is known to have no committed entry. */
     boolean isEmpty() {
-        return entries.confirmedIndex() == 0 && !hasUnknownEnd();
+        return entries.committedIndex() == 0 && !hasUnknownLogEnd();
     }
 
     /** Returns true if the log has ever had events, committed or not. Any thread. */
     public boolean hasEvents() {
-        return hasHadEvents || watermark.end() > 0;
+        return hasHadEvents || watermark.endSequence() > 0;
     }
 
     /** Returns the committed position, for the checkpoint of a new segment. */
-    public SegmentCheckpoint.Position confirmedPosition() {
-        return entries.confirmedPosition(hasUnknownEnd());
+    public SegmentCheckpoint.Position committedPosition() {
+        return entries.committedPosition(hasUnknownLogEnd());
     }
 
     /** Returns why the entry does not continue this log, or null if it does. */
-    public @Nullable String misfitOf(FrameReader entry) {
-        return entries.misfitOf(entry);
+    public @Nullable String mismatchReason(FrameReader entry) {
+        return entries.mismatchReason(entry);
     }
 
-    /** Appends an entry for which {@link #misfitOf} returned null. */
+    /** Appends an entry for which {@link #mismatchReason} returned null. */
     public void append(UncommittedEntry entry, int entryDigest) {
         configurations.dropFrom(entry.logIndex());
-        assert entry.firstSequence() >= watermark.end()
+        assert entry.firstSequence() >= watermark.endSequence()
                 : "an append must not replace events below the watermark";
-        entries.take(entry, entryDigest);
+        entries.append(entry, entryDigest);
         noteEvents();
     }
 
@@ -224,7 +226,7 @@ public final class PartitionLog {
     }
 
     /** Returns the last event time that another leader assigned since startup, or 0. */
-    public long replicatedNanos() {
+    public long lastReplicatedTimestampNanos() {
         return replicatedNanos;
     }
 
@@ -235,10 +237,10 @@ public final class PartitionLog {
     }
 
     /** Drops the uncommitted entries at or after the index. */
-    public void dropFrom(long logIndex) {
+    public void truncateFrom(long logIndex) {
         configurations.dropFrom(logIndex);
-        entries.dropFrom(logIndex);
-        assert nextSequence() >= watermark.end()
+        entries.truncateFrom(logIndex);
+        assert nextSequence() >= watermark.endSequence()
                 : "a truncation must not drop events below the watermark";
     }
 
@@ -247,11 +249,11 @@ public final class PartitionLog {
     }
 
     /** Returns the highest promised term, or 0 if none was promised. */
-    public long promised() {
+    public long promisedTerm() {
         return promised;
     }
 
-    public void promise(long term) {
+    public void promiseTerm(long term) {
         promised = Math.max(promised, term);
     }
 
@@ -260,19 +262,19 @@ public final class PartitionLog {
      * records that the last entries are committed. Returns null if there is nothing to write.
      */
     public @Nullable ReplicaState unpersistedWatermark() {
-        long end = watermark.end();
+        long end = watermark.endSequence();
         return promised == 0 || end == persistedWatermark
                 ? null
                 : ReplicaState.of(partitionId(), promised, end);
     }
 
     public void onWatermarkPersisted() {
-        persistedWatermark = watermark.end();
+        persistedWatermark = watermark.endSequence();
     }
 
     /** Restores the promise, watermark and configuration from a recovered frame. */
     public void restore(ReplicaState state) {
-        promise(state.promised());
+        promiseTerm(state.promised());
         persistedWatermark = state.watermark();
         if (state.configurationIndex() > configurations.lastIndex()) {
             configurations.add(state.configurationIndex(), state.configuration());
@@ -281,28 +283,28 @@ public final class PartitionLog {
 
     /** Registers this still empty log with the walk that replays the segment at startup. */
     public void registerWith(LogWalk walk) {
-        walk.followInto(entries);
-        String known = damage;
-        if (known != null && hasUnknownEnd()) {
-            walk.noteLoss(partitionId(), known);
+        walk.trackPartition(entries);
+        String known = corruption;
+        if (known != null && hasUnknownLogEnd()) {
+            walk.recordLoss(partitionId(), known);
         }
     }
 
     /** Updates the configurations and the event flag for an entry that recovery has replayed. */
-    public void onRead(FrameReader entry) {
+    public void onEntryReplayed(FrameReader entry) {
         configurations.dropFrom(entry.logIndex());
         if (entry.kind() == FrameKind.CONFIGURATION) {
             configurations.add(entry.logIndex(), entry.body());
         } else if (entry.kind() == FrameKind.LOST) {
-            noteLost(entry);
+            recordLostRange(entry);
         }
         noteEvents();
     }
 
     /** Records a LOST frame. Replication transfers a jump like a lost run of one entry. */
-    public void noteLost(FrameReader run) {
+    public void recordLostRange(FrameReader run) {
         lostRuns.put(run.logIndex(), run.lastLogIndex());
-        hasLosses |= run.isLoss();
+        hasLosses |= run.isAcceptedLoss();
     }
 
     /** Returns true if a lost run other than a jump was read or written since startup. */
@@ -317,8 +319,8 @@ public final class PartitionLog {
 
     /** Returns the position after an entry that is uncommitted, or is the last committed entry. */
     public SegmentCheckpoint.Position positionAfter(long logIndex) {
-        long term = confirmedPosition().lastTerm();
-        for (UncommittedEntry next : unconfirmed()) {
+        long term = committedPosition().lastTerm();
+        for (UncommittedEntry next : uncommittedEntries()) {
             if (next.logIndex() == logIndex + 1) {
                 return new SegmentCheckpoint.Position(
                         partitionId(),
@@ -326,30 +328,30 @@ public final class PartitionLog {
                         logIndex,
                         term,
                         next.firstSequence(),
-                        watermark.end(),
+                        watermark.endSequence(),
                         /* damaged= */ false);
             }
             term = next.term();
         }
-        return entries.position(/* damaged= */ false);
+        return entries.endPosition(/* damaged= */ false);
     }
 
     /** Advances the watermark, making the committed events visible. */
-    public void publish() {
-        watermark.advanceTo(entries.confirmedSequence());
+    public void publishWatermark() {
+        watermark.advanceTo(entries.committedSequence());
     }
 
     /** Returns the promise and configuration to copy into a new segment, or null if none. */
     @Nullable ReplicaState replicaState() {
-        long index = configurations.indexAt(confirmedLogIndex());
+        long index = configurations.indexAt(committedLogIndex());
         return promised == 0 && index == 0
                 ? null
                 : new ReplicaState(
                         partitionId(),
                         promised,
                         index,
-                        configurations.validAt(confirmedLogIndex()),
-                        watermark.end());
+                        configurations.validAt(committedLogIndex()),
+                        watermark.endSequence());
     }
 
     /** Term of the last entry; 0 if there is none. */
@@ -358,28 +360,28 @@ public final class PartitionLog {
     }
 
     public boolean hasUncommitted() {
-        return entries.confirmedIndex() < entries.lastLogIndex();
+        return entries.committedIndex() < entries.lastLogIndex();
     }
 
     /** Returns the uncommitted entries in log order. */
-    public List<UncommittedEntry> unconfirmed() {
-        return entries.unconfirmed();
+    public List<UncommittedEntry> uncommittedEntries() {
+        return entries.uncommittedEntries();
     }
 
     /** Returns the total frame length of the uncommitted entries. Takes linear time. */
     public long uncommittedBytes() {
-        return unconfirmed().stream().mapToLong(UncommittedEntry::lengthBytes).sum();
+        return uncommittedEntries().stream().mapToLong(UncommittedEntry::lengthBytes).sum();
     }
 
     /** Updates an uncommitted entry's location after its frame was copied to a new segment. */
-    public void move(UncommittedEntry entry, int segmentNumber, long fileOffset) {
-        entries.replace(entry, entry.at(segmentNumber, fileOffset));
+    public void relocateEntry(UncommittedEntry entry, int segmentNumber, long fileOffset) {
+        entries.replace(entry, entry.withLocation(segmentNumber, fileOffset));
     }
 
     /** Commits the entries up to and including the index, and makes their events visible. */
-    public void confirmUpTo(long logIndex, Consumer<UncommittedEntry> index) {
-        entries.confirmUpTo(logIndex, index);
-        configurations.confirmUpTo(confirmedLogIndex());
-        publish();
+    public void commitUpTo(long logIndex, Consumer<UncommittedEntry> index) {
+        entries.commitUpTo(logIndex, index);
+        configurations.commitUpTo(committedLogIndex());
+        publishWatermark();
     }
 }

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * later entries. <b>The later frame in the file wins, whatever its term</b>, because a leader may
  * have to restore an entry with a lower term. A committed entry is never replaced.
  *
- * <p>Commits are learned from the watermark in each frame ({@link #confirmBelow}), from the next
- * segment's checkpoint ({@link #moveTo}), and at run time from replication ({@link #confirmUpTo}).
+ * <p>Commits are learned from the watermark in each frame ({@link #commitBelowSequence}), from the
+ * next segment's checkpoint ({@link #resetTo}), and at run time from replication ({@link
+ * #commitUpTo}).
  *
  * @param <E> the data that is kept for an entry until it is committed
  */
@@ -29,7 +30,7 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
     private long lastTerm;
 
     /** Term of the last committed entry; becomes the last term if the whole suffix is dropped. */
-    private long confirmedTerm;
+    private long committedTerm;
 
     private long nextSequence;
     private int digest;
@@ -72,7 +73,7 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
                     entry.term(),
                     entry.firstSequence(),
                     entry.endSequence(),
-                    entry.chain());
+                    entry.chainDigest());
         }
     }
 
@@ -99,18 +100,18 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
     }
 
     /** Returns the last entry's digest, which the next entry stores as its chain value. */
-    public int digest() {
+    public int lastDigest() {
         return digest;
     }
 
     /** Index of the last committed entry, 0 if there is none. */
-    public long confirmedIndex() {
+    public long committedIndex() {
         E first = unconfirmed.peekFirst();
         return first == null ? lastLogIndex : first.logIndex() - 1;
     }
 
     /** Returns why the entry neither follows nor replaces an entry, or null if it fits the log. */
-    public @Nullable String misfitOf(FrameReader entry) {
+    public @Nullable String mismatchReason(FrameReader entry) {
         if (entry.logIndex() <= lastLogIndex && replacedBy(entry) != null) {
             return null;
         }
@@ -120,19 +121,20 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
         if (entry.firstSequence() != nextSequence) {
             return misfit("sequence", nextSequence, entry.firstSequence());
         }
-        if (entry.chain() != digest) {
-            return misfit("chain", Integer.toHexString(digest), Integer.toHexString(entry.chain()));
+        if (entry.chainDigest() != digest) {
+            return misfit(
+                    "chain", Integer.toHexString(digest), Integer.toHexString(entry.chainDigest()));
         }
         return entry.term() < lastTerm ? misfit("term", lastTerm, entry.term()) : null;
     }
 
     /** Returns the uncommitted entry that the given entry can replace, or null. */
     private @Nullable E replacedBy(FrameReader entry) {
-        long termBefore = confirmedTerm;
+        long termBefore = committedTerm;
         for (E pending : unconfirmed) {
             if (pending.logIndex() == entry.logIndex()) {
                 return pending.firstSequence() == entry.firstSequence()
-                                && pending.chain() == entry.chain()
+                                && pending.chain() == entry.chainDigest()
                                 && termBefore <= entry.term()
                         ? pending
                         : null;
@@ -143,7 +145,7 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
     }
 
     /** Returns why a checkpoint's position cannot be the log's committed end, or null if it can. */
-    public @Nullable String misfitOf(SegmentCheckpoint.Position position) {
+    public @Nullable String mismatchReason(SegmentCheckpoint.Position position) {
         long index = lastLogIndex;
         long sequence = nextSequence;
         int chain = digest;
@@ -179,8 +181,8 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
      *
      * @param entryDigest the entry's digest, which the next entry stores as its chain value
      */
-    public void take(E entry, int entryDigest) {
-        dropFrom(entry.logIndex());
+    public void append(E entry, int entryDigest) {
+        truncateFrom(entry.logIndex());
         assert entry.logIndex() == lastLogIndex + 1 : "gap in the log of partition " + partitionId;
         assert entry.firstSequence() == nextSequence
                 : "gap in the sequences of partition " + partitionId;
@@ -191,10 +193,10 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
     }
 
     /** Appends an entry even after a gap, and treats all earlier entries as committed. */
-    public void skipPast(E entry, int entryDigest) {
+    public void appendAfterGap(E entry, int entryDigest) {
         unconfirmed.clear();
         advancePast(entry, entryDigest);
-        confirmedTerm = lastTerm;
+        committedTerm = lastTerm;
     }
 
     private void advancePast(E entry, int entryDigest) {
@@ -209,8 +211,8 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
      *
      * @throws IllegalStateException if that index is committed, and so may have been acknowledged
      */
-    public void dropFrom(long logIndex) {
-        if (logIndex <= confirmedIndex()) {
+    public void truncateFrom(long logIndex) {
+        if (logIndex <= committedIndex()) {
             throw new IllegalStateException(
                     "entry %d of partition %d is committed and cannot be dropped"
                             .formatted(logIndex, partitionId));
@@ -219,29 +221,29 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
             E dropped = unconfirmed.removeLast();
             E last = unconfirmed.peekLast();
             lastLogIndex = dropped.logIndex() - 1;
-            lastTerm = last == null ? confirmedTerm : last.term();
+            lastTerm = last == null ? committedTerm : last.term();
             nextSequence = dropped.firstSequence();
             digest = dropped.chain();
         }
     }
 
     /** Moves to a checkpoint's position, committing earlier entries and dropping later entries. */
-    public void moveTo(SegmentCheckpoint.Position position) {
+    public void resetTo(SegmentCheckpoint.Position position) {
         unconfirmed.clear();
         lastLogIndex = position.lastLogIndex();
         lastTerm = position.lastTerm();
-        confirmedTerm = lastTerm;
+        committedTerm = lastTerm;
         nextSequence = position.nextSequence();
         digest = position.digest();
     }
 
     /** Commits the entries up to and including the index, passing each to {@code confirmed}. */
-    public void confirmUpTo(long logIndex, Consumer<? super E> confirmed) {
+    public void commitUpTo(long logIndex, Consumer<? super E> confirmed) {
         E entry = unconfirmed.peekFirst();
         while (entry != null && entry.lastLogIndex() <= logIndex) {
             confirmed.accept(entry);
             unconfirmed.removeFirst();
-            confirmedTerm = entry.term();
+            committedTerm = entry.term();
             entry = unconfirmed.peekFirst();
         }
     }
@@ -250,7 +252,7 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
      * Commits up to the last entry that has events below the watermark {@code sequence}, passing
      * each entry to {@code confirmed}. An entry without events commits only with a later entry.
      */
-    public void confirmBelow(long sequence, Consumer<? super E> confirmed) {
+    public void commitBelowSequence(long sequence, Consumer<? super E> confirmed) {
         long index = 0;
         for (E entry : unconfirmed) {
             if (entry.endSequence() > sequence) {
@@ -260,7 +262,7 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
                 index = entry.lastLogIndex();
             }
         }
-        confirmUpTo(index, confirmed);
+        commitUpTo(index, confirmed);
     }
 
     /**
@@ -268,16 +270,16 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
      * and drops the rest, which were replaced or copied to that segment. Commits all entries if the
      * position is null or does not fit.
      */
-    public void endAt(
+    public void endSegmentAt(
             SegmentCheckpoint.@Nullable Position position, Consumer<? super E> confirmed) {
-        if (position != null && misfitOf(position) == null) {
-            dropFrom(position.lastLogIndex() + 1);
+        if (position != null && mismatchReason(position) == null) {
+            truncateFrom(position.lastLogIndex() + 1);
         }
-        confirmUpTo(lastLogIndex, confirmed);
+        commitUpTo(lastLogIndex, confirmed);
     }
 
     /** Returns a copy of the uncommitted entries, in log order. */
-    public List<E> unconfirmed() {
+    public List<E> uncommittedEntries() {
         return List.copyOf(unconfirmed);
     }
 
@@ -292,7 +294,7 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
     }
 
     /** Returns the exclusive end of the committed sequences. */
-    public long confirmedSequence() {
+    public long committedSequence() {
         E first = unconfirmed.peekFirst();
         return first == null ? nextSequence : first.firstSequence();
     }
@@ -300,9 +302,9 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
     /**
      * Returns the end of the log as a checkpoint position, as if all entries were committed.
      *
-     * @param damaged true if the partition has lost entries
+     * @param corrupted true if the partition has lost entries
      */
-    public SegmentCheckpoint.Position position(boolean damaged) {
+    public SegmentCheckpoint.Position endPosition(boolean corrupted) {
         return new SegmentCheckpoint.Position(
                 partitionId,
                 digest,
@@ -310,23 +312,23 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
                 lastTerm,
                 nextSequence,
                 /* watermark= */ nextSequence,
-                damaged);
+                corrupted);
     }
 
     /**
      * Returns the committed end of the log as a checkpoint position.
      *
-     * @param damaged true if the partition has lost entries
+     * @param corrupted true if the partition has lost entries
      */
-    public SegmentCheckpoint.Position confirmedPosition(boolean damaged) {
+    public SegmentCheckpoint.Position committedPosition(boolean corrupted) {
         E first = unconfirmed.peekFirst();
         return new SegmentCheckpoint.Position(
                 partitionId,
                 first == null ? digest : first.chain(),
-                confirmedIndex(),
-                confirmedTerm,
-                confirmedSequence(),
-                /* watermark= */ confirmedSequence(),
-                damaged);
+                committedIndex(),
+                committedTerm,
+                committedSequence(),
+                /* watermark= */ committedSequence(),
+                corrupted);
     }
 }

@@ -29,7 +29,7 @@ public final class ReplicaConfigurationHistory {
     }
 
     /** Discards configurations superseded by a later one that is committed at this index. */
-    void confirmUpTo(long logIndex) {
+    void commitUpTo(long logIndex) {
         while (entries.size() > 1) {
             Entry first = entries.removeFirst();
             if (entries.getFirst().logIndex > logIndex) {

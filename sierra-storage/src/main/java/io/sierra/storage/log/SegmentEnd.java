@@ -41,7 +41,7 @@ public final class SegmentEnd {
         if (!device.exists(next.dataFile())) {
             return null;
         }
-        SegmentEnd end = new SegmentEnd(dataEndOf(device, segment, storeId));
+        SegmentEnd end = new SegmentEnd(readDataEndOffset(device, segment, storeId));
         for (; !end.isComplete && device.exists(next.dataFile()); next = next.next()) {
             end.read(new ValidFrameFinder(next, device.openForReading(next.dataFile())));
         }
@@ -56,7 +56,7 @@ public final class SegmentEnd {
     }
 
     /** Returns the end offset of a segment's frames, or {@link FrameWalk#UNKNOWN_END}. */
-    public static long dataEndOf(Device device, SegmentId segment, UUID storeId)
+    public static long readDataEndOffset(Device device, SegmentId segment, UUID storeId)
             throws IOException {
         try {
             return SegmentHeader.read(device, segment.next(), storeId).previousDataEnd();
@@ -86,17 +86,17 @@ public final class SegmentEnd {
     }
 
     /** Returns true if {@link #dataEnd} is known. */
-    public boolean hasDataEnd() {
+    public boolean hasDataEndOffset() {
         return dataEnd != FrameWalk.UNKNOWN_END;
     }
 
-    /** Exclusive end of the segment's frames, see {@link #dataEndOf}. */
-    public long dataEnd() {
+    /** Exclusive end of the segment's frames, see {@link #readDataEndOffset}. */
+    public long dataEndOffset() {
         return dataEnd;
     }
 
     /** Returns the partition's committed position at the segment's end, or null if unknown. */
     public @Nullable Position positionOf(int partitionId) {
-        return positions.getOrDefault(partitionId, isComplete ? Position.none(partitionId) : null);
+        return positions.getOrDefault(partitionId, isComplete ? Position.empty(partitionId) : null);
     }
 }

@@ -47,7 +47,7 @@ public record UncommittedEntry(
     private static final long DEADLINE_RECORD = 2;
 
     /** Allocates an array for the index data of {@code count} events. */
-    public static long[] roomForEvents(int count) {
+    public static long[] allocateEventArray(int count) {
         return new long[count * LONGS_PER_EVENT];
     }
 
@@ -140,7 +140,7 @@ public record UncommittedEntry(
 
     /** Returns the reader's current entry. */
     public static UncommittedEntry of(FrameReader frame) {
-        return of(frame, eventsOf(frame), Tombstone.in(frame));
+        return of(frame, eventsOf(frame), Tombstone.readFrom(frame));
     }
 
     private static UncommittedEntry of(
@@ -151,12 +151,12 @@ public record UncommittedEntry(
                 frame.term(),
                 frame.firstSequence(),
                 frame.endSequence(),
-                frame.chain(),
+                frame.chainDigest(),
                 frame.segment().segmentNumber(),
                 frame.fileOffset(),
                 frame.storedBytes(),
                 events,
-                frame.kind().isHole() ? frame.lostVersions() : null,
+                frame.kind().isGapMarker() ? frame.lostStreamVersions() : null,
                 erasure);
     }
 
@@ -166,7 +166,7 @@ public record UncommittedEntry(
     }
 
     /** Returns a copy with another frame location. */
-    public UncommittedEntry at(int newSegmentNumber, long newFileOffset) {
+    public UncommittedEntry withLocation(int newSegmentNumber, long newFileOffset) {
         return new UncommittedEntry(
                 logIndex,
                 lastLogIndex,
@@ -179,12 +179,12 @@ public record UncommittedEntry(
                 lengthBytes,
                 events,
                 lost,
-                erasure == null ? null : erasure.inSegment(newSegmentNumber));
+                erasure == null ? null : erasure.withSegmentNumber(newSegmentNumber));
     }
 
     private static long[] eventsOf(FrameReader frame) {
         int count = frame.kind().hasEvents() ? frame.eventCount() : 0;
-        long[] events = roomForEvents(count);
+        long[] events = allocateEventArray(count);
         frame.rewindEvents();
         for (int n = 0; frame.nextEvent(); n++) {
             StreamId streamId = frame.streamId();
@@ -208,8 +208,8 @@ public record UncommittedEntry(
                     new IndexInputSink.Loss(
                             partitionId, firstSequence, endSequence, lost, fileOffset));
         }
-        if (erasure != null && erasure.endsLife()) {
-            StreamKey lives = StreamKey.ofLives(erasure.streamId(), partitionId);
+        if (erasure != null && erasure.deletesStream()) {
+            StreamKey lives = StreamKey.ofGenerationTombstones(erasure.streamId(), partitionId);
             index.accept(
                     new IndexInputSink.LifeEnd(
                             lives.high(), lives.low(), erasure.number(), fileOffset));

@@ -27,19 +27,19 @@ public record UncommittedTail(int partitionId, long firstSequence, long entries)
         List<PartitionLogTracker<UncommittedEntry>> logs =
                 partitionIds.stream().map(PartitionLogTracker<UncommittedEntry>::new).toList();
         LogWalk walk = new LogWalk(List.of(), new LogWalk.Listener() {});
-        logs.forEach(walk::followInto);
+        logs.forEach(walk::trackPartition);
         try (lastSegment) {
-            walk.read(lastSegment);
+            walk.replayAll(lastSegment);
         }
         List<UncommittedTail> tails = new ArrayList<>();
         for (PartitionLogTracker<UncommittedEntry> log : logs) {
-            log.confirmBelow(knownEnds.applyAsLong(log.partitionId()), _ -> {});
+            log.commitBelowSequence(knownEnds.applyAsLong(log.partitionId()), _ -> {});
             long entries =
-                    log.unconfirmed().stream()
+                    log.uncommittedEntries().stream()
                             .filter(entry -> entry.endSequence() > entry.firstSequence())
                             .count();
             if (entries > 0) {
-                tails.add(new UncommittedTail(log.partitionId(), log.confirmedSequence(), entries));
+                tails.add(new UncommittedTail(log.partitionId(), log.committedSequence(), entries));
             }
         }
         return tails;

@@ -25,17 +25,17 @@ public final class BackupDirectoryLayout {
     private BackupDirectoryLayout() {}
 
     /** Returns the directory of a standby that lists the prepared segments of a bucket. */
-    public static String preparedDirectory(int bucketId) {
+    public static String standbyRecordsDirectory(int bucketId) {
         return SegmentId.bucketDirectory(bucketId) + "/prepared";
     }
 
     /** Returns true if {@code restore --prepare} has written to a data directory. */
     public static boolean isStandby(Device directory) throws IOException {
-        return directory.exists(preparedDirectory(0));
+        return directory.exists(standbyRecordsDirectory(0));
     }
 
     /** Describes a data directory that has the marker {@value #UNFINISHED_RESTORE}. */
-    public static String describeUnfinished(Device directory) throws IOException {
+    public static String describeUnfinishedRestore(Device directory) throws IOException {
         return isStandby(directory)
                 ? "a standby: to promote the standby, run the restore without --prepare"
                 : "an interrupted restore: run the restore again";
@@ -52,12 +52,14 @@ public final class BackupDirectoryLayout {
     }
 
     /** Returns the file name of an intact, unpacked segment copy. */
-    public static String copyName(int segmentNumber, String identity) {
+    public static String segmentCopyFileName(int segmentNumber, String identity) {
         return "%010d-%s%s".formatted(segmentNumber, identity, COPY_SUFFIX);
     }
 
     /** Returns the segment number in the file name of a complete copy, or -1 for any other name. */
     public static int segmentNumberOf(String name) {
-        return name.endsWith(COPY_SUFFIX) ? SegmentId.numberOf(name.split("-", -1)[0]) : -1;
+        return name.endsWith(COPY_SUFFIX)
+                ? SegmentId.parseDirectoryName(name.split("-", -1)[0])
+                : -1;
     }
 }

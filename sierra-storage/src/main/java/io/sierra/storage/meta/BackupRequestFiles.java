@@ -24,9 +24,9 @@ public record BackupRequestFiles(Path directory) {
     private static final String REPLY = "backup-reply-";
 
     /** Creates a request, and returns its id. */
-    public String create() throws IOException {
+    public String createRequest() throws IOException {
         String id = UUID.randomUUID().toString();
-        FileOwnership.assign(Files.createFile(directory.resolve(REQUEST + id)));
+        FileOwnership.assignOwner(Files.createFile(directory.resolve(REQUEST + id)));
         return id;
     }
 
@@ -39,13 +39,13 @@ public record BackupRequestFiles(Path directory) {
     }
 
     /** Writes the exclusive end of each partition, in the order of the partition ids. */
-    public void reply(String id, List<Long> ends) throws IOException {
+    public void writeReply(String id, List<Long> ends) throws IOException {
         Path temporary = directory.resolve(REPLY + id + AtomicFile.TEMPORARY_SUFFIX);
         Files.write(temporary, ends.stream().map(String::valueOf).toList());
         Files.move(temporary, directory.resolve(REPLY + id), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    public Optional<List<Long>> replyTo(String id) throws IOException {
+    public Optional<List<Long>> readReply(String id) throws IOException {
         try {
             List<String> lines = Files.readAllLines(directory.resolve(REPLY + id));
             return Optional.of(lines.stream().map(Long::valueOf).toList());

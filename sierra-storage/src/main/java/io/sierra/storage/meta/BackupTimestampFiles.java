@@ -24,13 +24,13 @@ public record BackupTimestampFiles(Path directory) {
     private static final String BEFORE_KINDS = LAST + "-before-kinds";
 
     /** Records a successful backup, which also ends a retirement of its kind. */
-    public void record(BackupKind kind, Instant time) throws IOException {
+    public void recordSuccess(BackupKind kind, Instant time) throws IOException {
         writeKind(kind, time);
         write(LAST, time, fileOf(kind));
     }
 
     /** Makes a kind overdue until its next success. */
-    public void expect(BackupKind kind) throws IOException {
+    public void markExpected(BackupKind kind) throws IOException {
         writeKind(kind, Instant.EPOCH);
     }
 
@@ -44,26 +44,27 @@ public record BackupTimestampFiles(Path directory) {
     }
 
     /** Returns the time of the last backup by a release before 0.8.0, which recorded no kinds. */
-    public Optional<Instant> lastBeforeKinds() {
+    public Optional<Instant> lastLegacyBackupTime() {
         return lastIfNoKindIsKnown().or(() -> read(BEFORE_KINDS, Instant::parse));
     }
 
     private Optional<Instant> lastIfNoKindIsKnown() {
         boolean isAnyKnown =
                 Stream.of(BackupKind.values())
-                        .anyMatch(
-                                kind -> last(kind).isPresent() || lastRetirement(kind).isPresent());
-        return isAnyKnown ? Optional.empty() : last();
+                        .anyMatch(kind ->
+                                lastBackupTime(kind).isPresent()
+                                        || lastRetirementTime(kind).isPresent());
+        return isAnyKnown ? Optional.empty() : lastBackupTime();
     }
 
     /** Records a successful backup of an unknown kind. */
-    public void record(Instant time) throws IOException {
+    public void recordSuccess(Instant time) throws IOException {
         write(LAST, time, LAST);
     }
 
     /** Records the time between the recovery points of the continuous backup. */
     public void recordInterval(Duration interval) throws IOException {
-        if (!interval.equals(interval())) {
+        if (!interval.equals(continuousBackupInterval())) {
             write(INTERVAL, interval, INTERVAL);
         }
     }
@@ -72,28 +73,28 @@ public record BackupTimestampFiles(Path directory) {
      * Records that no more backups of a kind are expected. The time lets monitoring also disregard
      * the earlier backups that other nodes report.
      */
-    public void retire(BackupKind kind, Instant now) throws IOException {
+    public void markRetired(BackupKind kind, Instant now) throws IOException {
         String name = retirementFileOf(kind);
         write(name, now, name);
         Files.deleteIfExists(directory.resolve(fileOf(kind)));
     }
 
     /** Returns the time of the last backup of any kind. */
-    public Optional<Instant> last() {
+    public Optional<Instant> lastBackupTime() {
         return read(LAST, Instant::parse);
     }
 
     /** Returns the time of a kind's last backup; empty if the kind is unused or retired. */
-    public Optional<Instant> last(BackupKind kind) {
+    public Optional<Instant> lastBackupTime(BackupKind kind) {
         return readTime(fileOf(kind));
     }
 
-    public Optional<Instant> lastRetirement(BackupKind kind) {
+    public Optional<Instant> lastRetirementTime(BackupKind kind) {
         return readTime(retirementFileOf(kind));
     }
 
     /** Returns zero if the interval of the continuous backup is unknown. */
-    public Duration interval() {
+    public Duration continuousBackupInterval() {
         return read(INTERVAL, Duration::parse).orElse(Duration.ZERO);
     }
 
@@ -108,8 +109,8 @@ public record BackupTimestampFiles(Path directory) {
     /** Replaces a file. Writers with different names do not share a temporary file. */
     private void write(String name, Object value, String writer) throws IOException {
         Path temporary = directory.resolve(writer + ".tmp");
-        InodeExhaustionDetector.explaining(() -> Files.writeString(temporary, value + "\n"));
-        FileOwnership.assign(temporary);
+        InodeExhaustionDetector.runWithDiagnosis(() -> Files.writeString(temporary, value + "\n"));
+        FileOwnership.assignOwner(temporary);
         Files.move(temporary, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }
 

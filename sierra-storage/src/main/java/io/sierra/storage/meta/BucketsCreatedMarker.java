@@ -22,36 +22,36 @@ public record BucketsCreatedMarker(Device device) {
 
     private static final Logger LOG = LoggerFactory.getLogger(BucketsCreatedMarker.class);
 
-    public boolean isRecorded() throws IOException {
+    public boolean exists() throws IOException {
         return device.exists(PATH);
     }
 
     /** Durably records that each bucket has a segment. The segments must be durable. */
-    public void record() throws IOException {
-        if (!isRecorded()) {
+    public void create() throws IOException {
+        if (!exists()) {
             device.create(PATH).close();
             device.syncDirectory("");
         }
     }
 
-    /** Like {@link #record}, but only logs a failure: a full disk must not prevent startup. */
-    public void recordIfPossible() {
+    /** Like {@link #create}, but only logs a failure: a full disk must not prevent startup. */
+    public void tryCreate() {
         try {
-            record();
+            create();
         } catch (IOException e) {
             LOG.warn("{} cannot be written yet: {}", device.describe(PATH), e.toString());
         }
     }
 
     /** Durably deletes the record, before the buckets of a store without entries are replaced. */
-    public void forget() throws IOException {
+    public void delete() throws IOException {
         device.delete(PATH);
         device.syncDirectory("");
     }
 
     /** Returns true if the record or a log entry proves that all buckets were created. */
-    public boolean isProven(UUID storeId, int bucketCount) throws IOException {
-        boolean isProven = isRecorded();
+    public boolean wereAllBucketsCreated(UUID storeId, int bucketCount) throws IOException {
+        boolean isProven = exists();
         for (int bucketId = 0; !isProven && bucketId < bucketCount; bucketId++) {
             SegmentId first = new SegmentId(bucketId, 0, SegmentId.saltOf(storeId));
             isProven = device.exists(first.next().directory()) || hasLogEntry(first);

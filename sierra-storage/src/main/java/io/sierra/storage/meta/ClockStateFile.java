@@ -50,14 +50,14 @@ public record ClockStateFile(
     }
 
     /** Returns the state before the first clock check. */
-    public static ClockStateFile none(int bucketCount) {
+    public static ClockStateFile initial(int bucketCount) {
         return new ClockStateFile(UNCHECKED, 0, Collections.nCopies(bucketCount, 0), List.of());
     }
 
     /** Reads the file. Throws {@link IllegalArgumentException} if the file is corrupt. */
     public static ClockStateFile read(Device device, int bucketCount) throws IOException {
         if (!device.exists(PATH)) {
-            return none(bucketCount);
+            return initial(bucketCount);
         }
         String text = new String(AtomicFile.read(device, PATH), UTF_8);
         List<String> lines = verified(text, bucketCount).lines().toList();
@@ -132,7 +132,7 @@ public record ClockStateFile(
     }
 
     /** Returns a segment's creation time, or the confirmation time if the clock was untrusted. */
-    public long beginOf(int bucketId, int segmentNumber, long headerMillis) {
+    public long segmentCreationMillis(int bucketId, int segmentNumber, long headerMillis) {
         for (UntrustedRange doubt : untrusted.reversed()) {
             if (doubt.contains(bucketId, segmentNumber)) {
                 return doubt.confirmedMillis;

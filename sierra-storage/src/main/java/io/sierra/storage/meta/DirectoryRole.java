@@ -47,29 +47,29 @@ public enum DirectoryRole {
         if (device.list("").stream().anyMatch(name -> name.matches(OTHER_CLUSTER_FILES))) {
             return LOST_IDENTITY;
         }
-        return HistoryIdFile.HISTORY.of(device).isPresent() ? INDEPENDENT : UNMARKED_COPY;
+        return HistoryIdFile.HISTORY.read(device).isPresent() ? INDEPENDENT : UNMARKED_COPY;
     }
 
     private static boolean hasBeenReplica(Device device) throws IOException {
-        return StoreMetadata.readIfUndamaged(device)
+        return StoreMetadata.readIfIntact(device)
                 .filter(meta -> meta.features().contains(FormatFeatures.REPLICAS))
                 .isPresent();
     }
 
     /** Returns true if the store may run as a single server or embedded. */
-    public boolean mayRunAlone() {
+    public boolean mayRunStandalone() {
         return this == INDEPENDENT || this == UNMARKED_COPY;
     }
 
     /** Throws unless the store may run without a cluster. */
-    public static void requireMayRunAlone(Device device) throws IOException {
+    public static void requireMayRunStandalone(Device device) throws IOException {
         if (device.exists(IDENTITY)) {
             throw new WrongSettingException(
                     device.describe("")
                             + " belongs to a cluster node: start the server with its previous"
                             + " node.count and node.index");
         }
-        requireNoLostIdentity(device);
+        requireIdentityFileIfClustered(device);
     }
 
     /** Throws unless the store may run as a cluster node. */
@@ -81,7 +81,7 @@ public enum DirectoryRole {
     }
 
     /** Throws if the directory is a cluster node's, but lacks the identity file. */
-    public static void requireNoLostIdentity(Device device) throws IOException {
+    public static void requireIdentityFileIfClustered(Device device) throws IOException {
         if (of(device) == LOST_IDENTITY) {
             throw missingIdentity(device);
         }
@@ -110,7 +110,7 @@ public enum DirectoryRole {
     }
 
     /** Forgets an earlier {@link #leaveCluster}. Call once the identity file exists again. */
-    public static void forgetRecovery(Device device) throws IOException {
+    public static void clearLeftClusterMarker(Device device) throws IOException {
         if (device.exists(RECOVERED)) {
             device.delete(RECOVERED);
             device.syncDirectory("");

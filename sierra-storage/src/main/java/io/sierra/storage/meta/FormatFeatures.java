@@ -56,7 +56,7 @@ public final class FormatFeatures {
     private FormatFeatures() {}
 
     /** Returns the partition key rule of a store with these features. */
-    public static PartitionKeyRule keyRule(Set<String> features) {
+    public static PartitionKeyRule partitionKeyRule(Set<String> features) {
         return features.contains(TAGS) ? PartitionKeyRule.TAG : PartitionKeyRule.NAME;
     }
 
@@ -69,7 +69,7 @@ public final class FormatFeatures {
     public static @Nullable String neededBy(
             int partitionId, PartitionKey key, List<NewEvent> events) {
         if (events.size() == 1 && Tombstone.isTombstone(partitionId, key, events.getFirst())) {
-            return Tombstone.isOrderToExpire(events.getFirst()) ? EXPIRED : ERASURES;
+            return Tombstone.isExpiry(events.getFirst()) ? EXPIRED : ERASURES;
         }
         if (events.size() == 1 && SystemStreams.isOfRules(events.getFirst().streamId(), key)) {
             return EXPIRED;

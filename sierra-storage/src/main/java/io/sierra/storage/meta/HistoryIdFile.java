@@ -38,7 +38,7 @@ public enum HistoryIdFile {
     }
 
     /** Returns when the file was written; empty if the file does not exist. */
-    public Optional<Instant> timeIn(Path directory) throws IOException {
+    public Optional<Instant> writeTimeIn(Path directory) throws IOException {
         try {
             return Optional.of(Files.getLastModifiedTime(directory.resolve(fileName)).toInstant());
         } catch (NoSuchFileException _) {
@@ -52,14 +52,14 @@ public enum HistoryIdFile {
     }
 
     /** Returns empty if the file does not exist. */
-    public Optional<UUID> of(Device store) throws IOException {
+    public Optional<UUID> read(Device store) throws IOException {
         return store.exists(fileName)
                 ? Optional.of(UUID.nameUUIDFromBytes(AtomicFile.read(store, fileName)))
                 : Optional.empty();
     }
 
     /** Returns empty if the file does not exist. */
-    public Optional<UUID> of(Path directory) throws IOException {
+    public Optional<UUID> read(Path directory) throws IOException {
         try {
             return Optional.of(
                     UUID.nameUUIDFromBytes(Files.readAllBytes(directory.resolve(fileName))));

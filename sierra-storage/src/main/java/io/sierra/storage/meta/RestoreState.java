@@ -55,12 +55,12 @@ public record RestoreState(
         return origin != null && !hasEndedReplicaWait;
     }
 
-    public boolean holdsDeadlines() {
+    public boolean areOldDeadlinesPaused() {
         return origin != null && !firesOldDeadlines;
     }
 
     /** Returns the time before which a deadline must have been set to be held, or 0. */
-    public long holdsDeadlinesBeforeMillis() {
+    public long deadlinePauseCutoffMillis() {
         return origin == null || firesOldDeadlines ? 0 : origin.restoredAtMillis();
     }
 
@@ -69,18 +69,18 @@ public record RestoreState(
         return replacedAtMillis > unsealedUpToMillis;
     }
 
-    public RestoreState endingReplicaWait() {
+    public RestoreState withReplicaWaitEnded() {
         return new RestoreState(
                 origin, origin != null, firesOldDeadlines, replacedAtMillis, unsealedUpToMillis);
     }
 
-    public RestoreState firingOldDeadlines() {
+    public RestoreState withOldDeadlinesEnabled() {
         return new RestoreState(
                 origin, hasEndedReplicaWait, origin != null, replacedAtMillis, unsealedUpToMillis);
     }
 
     /** Seals the store, unless an operator has overruled this takeover or a later one. */
-    public RestoreState replacedAt(long takeoverMillis) {
+    public RestoreState withReplacementTime(long takeoverMillis) {
         return new RestoreState(
                 origin,
                 hasEndedReplicaWait,
@@ -89,7 +89,7 @@ public record RestoreState(
                 unsealedUpToMillis);
     }
 
-    public RestoreState unsealed() {
+    public RestoreState withSealRemoved() {
         return new RestoreState(
                 origin, hasEndedReplicaWait, firesOldDeadlines, replacedAtMillis, replacedAtMillis);
     }

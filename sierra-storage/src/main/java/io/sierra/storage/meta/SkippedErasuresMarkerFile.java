@@ -20,11 +20,11 @@ public final class SkippedErasuresMarkerFile {
         AtomicFile.write(store, PATH, new byte[0]);
     }
 
-    public static boolean isIn(Device store) throws IOException {
+    public static boolean existsIn(Device store) throws IOException {
         return store.exists(PATH);
     }
 
-    public static boolean isIn(Path directory) {
+    public static boolean existsIn(Path directory) {
         return Files.exists(directory.resolve(PATH));
     }
 }

@@ -81,7 +81,7 @@ public record StoreMetadata(
     }
 
     /** Returns the error message for a store that has buckets but no {@code meta.json}. */
-    public static String missing(Device device) {
+    public static String missingFileMessage(Device device) {
         return device.describe(PATH)
                 + " is missing, but the directory contains buckets: restore the file from a backup"
                 + " with 'sierradb repair --from TARGET'";
@@ -107,12 +107,12 @@ public record StoreMetadata(
             throw new IOException(
                     device.describe(PATH)
                             + " is missing, because the directory holds "
-                            + BackupDirectoryLayout.describeUnfinished(device));
+                            + BackupDirectoryLayout.describeUnfinishedRestore(device));
         }
         if (!device.list("buckets").isEmpty()) {
-            throw new IOException(missing(device) + ", or start with another directory");
+            throw new IOException(missingFileMessage(device) + ", or start with another directory");
         }
-        if (new BucketsCreatedMarker(device).isRecorded()) {
+        if (new BucketsCreatedMarker(device).exists()) {
             throw new IOException(
                     "%s and all buckets are missing, but %s shows that the directory held a store: move the remaining files away, and then restore a backup or start with the empty directory"
                             .formatted(
@@ -133,7 +133,7 @@ public record StoreMetadata(
                                 partitioning.bucketCount(),
                                 segmentSizeBytes,
                                 Set.of())
-                        .with(FormatFeatures.OF_NEW_STORES);
+                        .withFeatures(FormatFeatures.OF_NEW_STORES);
         meta.write(device);
         return meta;
     }
@@ -170,13 +170,13 @@ public record StoreMetadata(
     }
 
     private static StoreMetadata parse(byte[] file, Device device) throws IOException {
-        try (JsonParser json = JSON.createParser(ChecksummedFile.verified(file))) {
+        try (JsonParser json = JSON.createParser(ChecksummedFile.verifyAndStrip(file))) {
             Set<String> features = new TreeSet<>();
             return of(fields(json, device, features), features);
         } catch (JsonProcessingException e) {
-            throw damaged(device, e.getOriginalMessage(), e);
+            throw corrupted(device, e.getOriginalMessage(), e);
         } catch (CorruptFileException | IllegalArgumentException e) {
-            throw damaged(device, String.valueOf(e.getMessage()), e);
+            throw corrupted(device, String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -184,7 +184,7 @@ public record StoreMetadata(
         try {
             file.read(bytes, 0);
         } catch (IOException e) {
-            throw damaged(device, String.valueOf(e.getMessage()), e);
+            throw corrupted(device, String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -206,10 +206,10 @@ public record StoreMetadata(
      *
      * @throws IOException if the file has an unsupported format version
      */
-    public static Optional<StoreMetadata> readIfUndamaged(Device device) throws IOException {
+    public static Optional<StoreMetadata> readIfIntact(Device device) throws IOException {
         try {
             return device.exists(PATH) ? Optional.of(read(device)) : Optional.empty();
-        } catch (DamagedException _) {
+        } catch (CorruptMetadataException _) {
             return Optional.empty();
         }
     }
@@ -222,12 +222,12 @@ public record StoreMetadata(
     }
 
     /** Returns the rule that derives a stream's default partition key. */
-    public PartitionKeyRule keyRule() {
-        return FormatFeatures.keyRule(features());
+    public PartitionKeyRule partitionKeyRule() {
+        return FormatFeatures.partitionKeyRule(features());
     }
 
     /** Returns a copy with these features, in the oldest format version that can express them. */
-    public StoreMetadata with(Set<String> features) {
+    public StoreMetadata withFeatures(Set<String> features) {
         boolean isListed = !FormatFeatures.UNLISTED.containsAll(features);
         return new StoreMetadata(
                 isListed
@@ -241,10 +241,10 @@ public record StoreMetadata(
     }
 
     /** Returns a copy with one more feature. */
-    public StoreMetadata withAlso(String feature) {
+    public StoreMetadata withAddedFeature(String feature) {
         Set<String> more = new TreeSet<>(features());
         more.add(feature);
-        return with(more);
+        return withFeatures(more);
     }
 
     /**
@@ -270,19 +270,19 @@ public record StoreMetadata(
      * Returns the metadata for a store that is rebuilt from another store's events. Its segments
      * differ from the source's, so it gets its own id, derived from the source's id.
      */
-    public static StoreMetadata ofEvents(
+    public static StoreMetadata forLogicalCopy(
             UUID source, int partitionCount, int bucketCount, long segmentSizeBytes) {
         return new StoreMetadata(
                 FORMAT_VERSION,
-                storeIdOfEvents(source),
+                storeIdOfLogicalCopy(source),
                 partitionCount,
                 bucketCount,
                 segmentSizeBytes,
                 Set.of());
     }
 
-    /** ID of the store that {@link #ofEvents} makes from the store with this ID. */
-    public static UUID storeIdOfEvents(UUID source) {
+    /** ID of the store that {@link #forLogicalCopy} makes from the store with this ID. */
+    public static UUID storeIdOfLogicalCopy(UUID source) {
         return new UUID(source.getMostSignificantBits(), source.getLeastSignificantBits() ^ 1);
     }
 
@@ -355,18 +355,19 @@ public record StoreMetadata(
         return value;
     }
 
-    private static DamagedException damaged(Device device, String problem, Exception cause) {
-        return new DamagedException(
+    private static CorruptMetadataException corrupted(
+            Device device, String problem, Exception cause) {
+        return new CorruptMetadataException(
                 "%s is corrupt; restore it from a backup with 'sierradb repair --from TARGET': %s. A cluster node can instead start with an empty data directory, if other nodes have their data; keep the old directory"
                         .formatted(device.describe(PATH), problem),
                 cause);
     }
 
     /** The file exists but is corrupt. */
-    private static final class DamagedException extends IOException {
+    private static final class CorruptMetadataException extends IOException {
         private static final long serialVersionUID = 1;
 
-        DamagedException(String message, Exception cause) {
+        CorruptMetadataException(String message, Exception cause) {
             super(message, cause);
         }
     }

@@ -46,34 +46,42 @@ public final class OfflineLogReader {
     }
 
     /** Returns a log entry without its deleted data, or null if the entry is obsolete. */
-    public @Nullable FrameReader interpret(FrameReader frame) {
+    public @Nullable FrameReader applyTombstones(FrameReader frame) {
         if (obsolete.getOrDefault(frame.segment(), Set.of()).contains(frame.fileOffset())) {
             return null;
         }
-        if (!hidden.concernAny(frame)) {
+        if (!hidden.coversAnyEvent(frame)) {
             return frame;
         }
         ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
         FrameStamp stamp =
                 new FrameStamp(
-                        frame.segment(), frame.fileOffset(), frame.durableEnd(), frame.watermark());
+                        frame.segment(),
+                        frame.fileOffset(),
+                        frame.durableEndOffset(),
+                        frame.watermark());
         var _ =
-                eraser.putWithout(
-                        frame, hidden::erase, hidden::expire, /* lengthBytes= */ 0, bytes, stamp);
+                eraser.writeErased(
+                        frame,
+                        hidden::isErased,
+                        hidden::isExpired,
+                        /* lengthBytes= */ 0,
+                        bytes,
+                        stamp);
         MemorySegment copy = MemorySegment.ofArray(bytes.array());
-        FrameReader reader = new FrameReader(frame.segment(), frame.file(), copy);
-        reader.standAt(frame.segment(), copy, frame.fileOffset());
+        FrameReader reader = new FrameReader(frame.segment(), frame.fileName(), copy);
+        reader.moveToUnverified(frame.segment(), copy, frame.fileOffset());
         return reader;
     }
 
     /** Loads the tombstones of a bucket that compaction has not applied yet. */
-    public void loadPending(StoreFiles store, int bucketId) throws IOException {
+    public void loadPendingTombstones(StoreFiles store, int bucketId) throws IOException {
         if (Stream.of(FormatFeatures.ERASURES, FormatFeatures.EXPIRED, FormatFeatures.REPLICAS)
-                .noneMatch(store.meta().features()::contains)) {
+                .noneMatch(store.metadata().features()::contains)) {
             return;
         }
         IntToLongFunction firstPending =
-                CompactionCheckpoint.firstPendingIn(store.device(), bucketId);
+                CompactionCheckpoint.readFirstPendingTombstones(store.device(), bucketId);
         List<SegmentFile> segments =
                 store.segments(bucketId).stream()
                         .filter(segment -> segment.kind() != SegmentFile.Kind.NOT_BEGUN)
@@ -90,7 +98,7 @@ public final class OfflineLogReader {
     private static int firstSegment(
             StoreFiles store, int bucketId, int sealedSegments, IntToLongFunction firstPending)
             throws IOException {
-        if (!store.damageNotes(bucketId).isEmpty()) {
+        if (!store.corruptionByPartition(bucketId).isEmpty()) {
             return 0; // a partition's index may end at the corrupt range
         }
         int first = sealedSegments;
@@ -110,8 +118,8 @@ public final class OfflineLogReader {
      * Prepares the reading of one file. Loads all tombstones of the file and of the logs that
      * continue it, even applied tombstones, because the file may predate compaction.
      */
-    public void loadAll(StandaloneSegmentFile file, List<List<StandaloneSegmentFile>> logs)
-            throws IOException {
+    public void loadAllTombstones(
+            StandaloneSegmentFile file, List<List<StandaloneSegmentFile>> logs) throws IOException {
         for (List<StandaloneSegmentFile> log : logs) {
             for (StandaloneSegmentFile segment : log) {
                 hide(examine(segment, log), _ -> 0);
@@ -124,8 +132,8 @@ public final class OfflineLogReader {
     }
 
     /** Prepares the reading of a store's segment. */
-    public void begin(StoreFiles store, SegmentFile segment) throws IOException {
-        if (store.meta().features().contains(FormatFeatures.REPLICAS)
+    public void beginSegment(StoreFiles store, SegmentFile segment) throws IOException {
+        if (store.metadata().features().contains(FormatFeatures.REPLICAS)
                 && !obsolete.containsKey(segment.id())) {
             var _ = examine(store, segment);
         }
@@ -151,7 +159,7 @@ public final class OfflineLogReader {
             }
         }
         return new OfflineObsoleteEntryFinder(
-                segment.walk(segment.path().toString(), progress), nextCheckpoint);
+                segment.walkFrames(segment.path().toString(), progress), nextCheckpoint);
     }
 
     private OfflineObsoleteEntryFinder examine(StoreFiles store, SegmentFile segment)
@@ -161,9 +169,9 @@ public final class OfflineLogReader {
                 segment.kind() == SegmentFile.Kind.SEALED && store.device().exists(next.dataFile())
                         ? store.checkpoint(next)
                         : Optional.empty();
-        progress.plan(segment.lengthBytes());
+        progress.addPlannedBytes(segment.lengthBytes());
         OfflineObsoleteEntryFinder entries =
-                new OfflineObsoleteEntryFinder(store.walk(segment, progress), nextCheckpoint);
+                new OfflineObsoleteEntryFinder(store.walkFrames(segment, progress), nextCheckpoint);
         obsolete.put(segment.id(), entries.obsoleteOffsets());
         return entries;
     }
@@ -172,7 +180,7 @@ public final class OfflineLogReader {
         for (Tombstone tombstone : entries.tombstones()) {
             // Backups of diverged stores have different tombstones with the same number.
             if (tombstone.number() >= firstNumber.applyAsLong(tombstone.partitionId())
-                    && seen.add(tombstone.inSegment(0))) {
+                    && seen.add(tombstone.withSegmentNumber(0))) {
                 hidden.add(tombstone.withNumber(seen.size()));
             }
         }

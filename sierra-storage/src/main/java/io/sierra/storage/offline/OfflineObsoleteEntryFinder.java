@@ -48,9 +48,9 @@ final class OfflineObsoleteEntryFinder implements LogWalk.Listener {
         LogWalk walk = new LogWalk(List.of(), this);
         try (frames) {
             while (frames.next()) {
-                if (frames.damage() == null) {
-                    walk.followAllIn(frames.frame());
-                    walk.follow(frames.frame());
+                if (frames.corruptRange() == null) {
+                    walk.trackPartitionsIn(frames.frame());
+                    walk.replayFrame(frames.frame());
                 }
             }
         }
@@ -62,19 +62,19 @@ final class OfflineObsoleteEntryFinder implements LogWalk.Listener {
     @Override
     public void onEntry(FrameReader entry) {
         obsolete.add(entry.fileOffset());
-        Tombstone tombstone = Tombstone.in(entry);
+        Tombstone tombstone = Tombstone.readFrom(entry);
         if (tombstone != null) {
             tombstones.put(entry.fileOffset(), tombstone);
         }
     }
 
     @Override
-    public void onConfirmed(int partitionId, UncommittedEntry entry) {
+    public void onCommitted(int partitionId, UncommittedEntry entry) {
         Position end =
                 isAtTail && ends != null
-                        ? ends.getOrDefault(partitionId, Position.none(partitionId))
+                        ? ends.getOrDefault(partitionId, Position.empty(partitionId))
                         : null;
-        if (end == null || end.damaged() || entry.logIndex() <= end.lastLogIndex()) {
+        if (end == null || end.corrupted() || entry.logIndex() <= end.lastLogIndex()) {
             obsolete.remove(entry.fileOffset());
         }
     }

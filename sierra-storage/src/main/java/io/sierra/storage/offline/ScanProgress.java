@@ -7,12 +7,12 @@ public interface ScanProgress extends LongConsumer {
     ScanProgress NONE =
             new ScanProgress() {
                 @Override
-                public void plan(long lengthBytes) {}
+                public void addPlannedBytes(long lengthBytes) {}
 
                 @Override
                 public void accept(long lengthBytes) {}
             };
 
     /** Increases the estimated total of bytes to read. */
-    void plan(long lengthBytes);
+    void addPlannedBytes(long lengthBytes);
 }

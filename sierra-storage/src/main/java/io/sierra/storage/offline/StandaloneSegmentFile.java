@@ -36,11 +36,11 @@ public record StandaloneSegmentFile(Path path, SegmentId id) {
     }
 
     /** Opens the segment's frames, using {@code name} in messages. */
-    public FrameWalk walk(String name, ScanProgress progress) throws IOException {
+    public FrameWalk walkFrames(String name, ScanProgress progress) throws IOException {
         DeviceFile file = open(path);
-        progress.plan(file.size());
+        progress.addPlannedBytes(file.size());
         FileWindow window = new FileWindow(file, progress, FileWindow.CHUNK_BYTES);
-        return FrameWalk.ofCopy(new ValidFrameFinder(id, name, window));
+        return FrameWalk.ofSegmentCopy(new ValidFrameFinder(id, name, window));
     }
 
     private static DeviceFile open(Path path) throws IOException {
@@ -51,9 +51,9 @@ public record StandaloneSegmentFile(Path path, SegmentId id) {
 
     /** Returns the partition positions at the segment's start, or empty if they are unreadable. */
     Optional<List<Position>> checkpoint() throws IOException {
-        try (FrameWalk frames = walk(path.toString(), ScanProgress.NONE)) {
+        try (FrameWalk frames = walkFrames(path.toString(), ScanProgress.NONE)) {
             return frames.next()
-                            && frames.damage() == null
+                            && frames.corruptRange() == null
                             && frames.frame().kind() == FrameKind.CHECKPOINT
                     ? Optional.of(frames.frame().checkpoint())
                     : Optional.empty();
@@ -64,9 +64,10 @@ public record StandaloneSegmentFile(Path path, SegmentId id) {
      * Finds this segment and its successors in the enclosing store, cold storage directory or
      * backup target. Each returned list is one consistent log.
      */
-    public List<List<StandaloneSegmentFile>> enclosingLogs() throws IOException {
+    public List<List<StandaloneSegmentFile>> findLogsContainingSegment() throws IOException {
         for (Path root = path.getParent(); root != null; root = root.getParent()) {
-            List<StandaloneSegmentFile> log = logIn(ArchiveOwnerFile.ownerOf(root).orElse(root));
+            List<StandaloneSegmentFile> log =
+                    relatedSegmentsIn(ArchiveOwnerFile.ownerOf(root).orElse(root));
             if (!log.isEmpty()) {
                 return List.of(log);
             }
@@ -83,7 +84,7 @@ public record StandaloneSegmentFile(Path path, SegmentId id) {
      * belongs to another store. The segments of a sibling have other boundaries, so a tombstone can
      * be in a segment with a lower number.
      */
-    public List<StandaloneSegmentFile> logIn(Path store) throws IOException {
+    public List<StandaloneSegmentFile> relatedSegmentsIn(Path store) throws IOException {
         List<StandaloneSegmentFile> log = segmentsIn(store, id.segmentNumber());
         boolean isAligned = log.isEmpty() || log.getFirst().checkpoint().equals(checkpoint());
         return isAligned ? log : segmentsIn(store, /* firstNumber= */ 0);
@@ -92,7 +93,7 @@ public record StandaloneSegmentFile(Path path, SegmentId id) {
     private List<StandaloneSegmentFile> segmentsIn(Path store, int firstNumber) throws IOException {
         List<StandaloneSegmentFile> log = new ArrayList<>();
         for (String name : list(store.resolve(SegmentId.segmentsDirectory(id.bucketId())))) {
-            int number = SegmentId.numberOf(name);
+            int number = SegmentId.parseDirectoryName(name);
             if (number >= firstNumber) {
                 Path file = store.resolve(idWithNumber(number).dataFile());
                 if (Files.exists(file) || Files.isSymbolicLink(file)) {
@@ -140,7 +141,7 @@ public record StandaloneSegmentFile(Path path, SegmentId id) {
         }
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.map(entry -> String.valueOf(entry.getFileName()))
-                    .filter(name -> !OsGeneratedFileFilter.isForeign(name))
+                    .filter(name -> !OsGeneratedFileFilter.isOsGenerated(name))
                     .sorted()
                     .toList();
         }

@@ -11,21 +11,21 @@ public interface ArchivedFrameAvailability {
     ArchivedFrameAvailability NONE =
             new ArchivedFrameAvailability() {
                 @Override
-                public boolean areIn(int segmentNumber) {
+                public boolean isArchived(int segmentNumber) {
                     return false;
                 }
 
                 @Override
-                public void requireAtHand(long frameLocation) {}
+                public void requireAvailableLocally(long frameLocation) {}
             };
 
     /** Returns true if the segment is in cold storage. */
-    boolean areIn(int segmentNumber);
+    boolean isArchived(int segmentNumber);
 
     /**
      * Throws unless the frame is local or has been fetched from cold storage. Bucket thread only.
      *
      * @throws IOException if the frame has not been fetched yet, or cold storage has failed
      */
-    void requireAtHand(long frameLocation) throws IOException;
+    void requireAvailableLocally(long frameLocation) throws IOException;
 }

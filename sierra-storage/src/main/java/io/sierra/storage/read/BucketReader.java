@@ -72,7 +72,7 @@ public final class BucketReader {
     }
 
     /** Returns the event time range of each sealed segment. */
-    public SegmentTimeRanges times() {
+    public SegmentTimeRanges segmentTimeRanges() {
         return times;
     }
 
@@ -82,12 +82,12 @@ public final class BucketReader {
     }
 
     /** Sets the catalogue that lists this bucket's streams. */
-    public void listBy(StreamLister newLister) {
+    public void setStreamLister(StreamLister newLister) {
         lister = newLister;
     }
 
     /** Returns the tombstones that reads apply. */
-    public TombstoneSet erasures() {
+    public TombstoneSet pendingTombstones() {
         return erasures;
     }
 
@@ -101,7 +101,7 @@ public final class BucketReader {
         FoundEvent found = new FoundEvent();
         if (version < 0
                 || lastVersionUpTo(StreamKey.of(streamId, partitionId), version, found) != version
-                || archived.areIn(FrameLocation.segmentNumber(found.location()))) {
+                || archived.isArchived(FrameLocation.segmentNumber(found.location()))) {
             return false;
         }
         try {
@@ -132,17 +132,17 @@ public final class BucketReader {
     }
 
     /** Tells this reader which frames are in cold storage. */
-    public void avoid(ArchivedFrameAvailability frames) {
+    public void setArchivedFrames(ArchivedFrameAvailability frames) {
         archived = frames;
     }
 
     /** Returns true if a segment is in cold storage. */
     public boolean isArchived(int segment) {
-        return archived.areIn(segment);
+        return archived.isArchived(segment);
     }
 
     /** Opens a cursor for the bucket thread, which throws instead of waiting for cold storage. */
-    public FrameCursor cursorOfWriter() {
+    public FrameCursor cursorForWriterThread() {
         return new FrameCursor(files, erasures, onCorruptFrame, archived, /* isWriter= */ true);
     }
 
@@ -150,10 +150,10 @@ public final class BucketReader {
      * Returns the partition key of a stream whose last event, {@code found}, is in cold storage.
      * Uses only the catalogue; returns null if the event is local or the catalogue lacks the key.
      */
-    public @Nullable PartitionKey archivedKeyOf(
+    public @Nullable PartitionKey partitionKeyOfArchivedStream(
             StreamId streamId, int partitionId, long lastVersion, FoundEvent found)
             throws IOException {
-        return archived.areIn(FrameLocation.segmentNumber(found.location()))
+        return archived.isArchived(FrameLocation.segmentNumber(found.location()))
                 ? lister.partitionKeyOf(streamId, partitionId, lastVersion)
                 : null;
     }
@@ -175,11 +175,11 @@ public final class BucketReader {
     }
 
     private void fetch(IndexPrefetchBatch wanted) throws IOException {
-        try (FramePrefetcher frames = new FramePrefetcher(files, wanted.places())) {
+        try (FramePrefetcher frames = new FramePrefetcher(files, wanted.prefetchRanges())) {
             index.prefetch(wanted);
             for (int n = 0; n < wanted.count(); n++) {
-                if (wanted.needsFrame(n)
-                        && !archived.areIn(FrameLocation.segmentNumber(wanted.location(n)))) {
+                if (wanted.needsFrameRead(n)
+                        && !archived.isArchived(FrameLocation.segmentNumber(wanted.location(n)))) {
                     frames.add(wanted.location(n));
                 }
             }
@@ -248,7 +248,7 @@ public final class BucketReader {
      * @param found the details of {@code version}; updated to those of the returned version
      * @return the version of that event, or -1 if there is none or it was compacted away
      */
-    public long moveToLast(
+    public long moveToLastSurvivingEvent(
             FrameCursor cursor, StreamId streamId, StreamKey stream, long version, FoundEvent found)
             throws IOException {
         long last = version;
@@ -287,13 +287,13 @@ public final class BucketReader {
     }
 
     /** Returns the index of this bucket's tombstones. */
-    public TombstoneIndex tombstones() {
+    public TombstoneIndex tombstoneIndex() {
         return new TombstoneIndex(index);
     }
 
     /** Returns the first version of the lost range that contains {@code version}. */
     private static long firstLost(FrameReader frame, StreamKey stream, long version) {
-        for (LostEntries.Versions lost : frame.lostVersions()) {
+        for (LostEntries.Versions lost : frame.lostStreamVersions()) {
             if (lost.keyHigh() == stream.high()
                     && lost.keyLow() == stream.low()
                     && lost.firstVersion() <= version
@@ -329,7 +329,7 @@ public final class BucketReader {
             ReadCacheLoader fill =
                     count == 1
                             ? null
-                            : cache.fillForScan(
+                            : cache.loaderForScan(
                                     partitionId, streamId, partitionKey, range, watermark);
             EventScanner scanner =
                     new StreamScanner(
@@ -346,7 +346,7 @@ public final class BucketReader {
             }
             long next =
                     ScanPageReader.visit(
-                            scanner, count, ScanSkipPolicy.NONE, fill.copying(cursor, visitor));
+                            scanner, count, ScanSkipPolicy.NONE, fill.wrapVisitor(cursor, visitor));
             fill.endScan(lastIndexedVersion(stream.key()));
             return next;
         }
@@ -384,7 +384,7 @@ public final class BucketReader {
     EventScanner indexed(PartitionScanner scanner, long count, ScanSkipPolicy skips) {
         List<byte[]> names = scanner.range.selection().names();
         IndexQuery query = skips.query().withNames(names);
-        SelectionIndex selections = query.isAll() ? null : scanner.selections();
+        SelectionIndex selections = query.matchesAll() ? null : scanner.selections();
         if (selections == null) {
             return scanner;
         }
@@ -419,13 +419,14 @@ public final class BucketReader {
         long next = index.firstSequenceFrom(partitionId, first + 1);
         SequenceJump jump = new SequenceJump(first, next < 0 ? watermark : next);
         if (sequence < jump.endSequence() && isIndexed(jump, partitionId)) {
-            return new LostEventRange(first, jump.endSequence(), List.of(jump.marker(partitionId)));
+            return new LostEventRange(
+                    first, jump.endSequence(), List.of(jump.markerVersions(partitionId)));
         }
         try (FrameCursor cursor = cursor()) {
-            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            FrameReader frame = cursor.moveToUnlessCompacted(found.location());
             return frame != null && frame.kind() == FrameKind.LOST && sequence < frame.endSequence()
                     ? new LostEventRange(
-                            frame.firstSequence(), frame.endSequence(), frame.lostVersions())
+                            frame.firstSequence(), frame.endSequence(), frame.lostStreamVersions())
                     : null;
         }
     }
@@ -437,7 +438,7 @@ public final class BucketReader {
 
     /** Recognizes a jump without its frame, which may be in cold storage. */
     private boolean isIndexed(SequenceJump jump, int partitionId) throws IOException {
-        LostEntries.Versions marker = jump.marker(partitionId);
+        LostEntries.Versions marker = jump.markerVersions(partitionId);
         return index.firstStreamVersionFrom(marker.keyHigh(), marker.keyLow(), 0) >= 0;
     }
 

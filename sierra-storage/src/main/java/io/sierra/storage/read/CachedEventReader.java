@@ -40,7 +40,7 @@ record CachedEventReader(CachedEvents events, EventReader store) implements Even
 
     /** Only a stream that still has version 0 is known never to have been deleted. */
     @Override
-    public long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+    public long generationStartVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws WouldBlockException {
         require(isCopyOf(streamId, partitionKey, watermark) && events.firstVersion() == 0);
         return 0;
@@ -103,7 +103,7 @@ record CachedEventReader(CachedEvents events, EventReader store) implements Even
     }
 
     @Override
-    public TrimTombstoneMetadata trimHistory(
+    public TrimTombstoneMetadata latestTrimMetadata(
             StreamId streamId, PartitionKey partitionKey, long watermark)
             throws WouldBlockException {
         throw new WouldBlockException();
@@ -128,7 +128,7 @@ record CachedEventReader(CachedEvents events, EventReader store) implements Even
     }
 
     @Override
-    public SequenceJumps jumps(int partitionId) throws WouldBlockException {
+    public SequenceJumps sequenceJumps(int partitionId) throws WouldBlockException {
         throw new WouldBlockException();
     }
 

@@ -18,12 +18,12 @@ public final class CheckpointStreamNaming {
     private CheckpointStreamNaming() {}
 
     /** Returns the metadata of a checkpoint that needs all events from version {@code base} on. */
-    public static byte[] dependingOn(long base) {
+    public static byte[] encodeBaseVersion(long base) {
         return ("{\"base\":" + base + "}").getBytes(UTF_8);
     }
 
     /** Returns the first version that a checkpoint needs. */
-    public static long baseOf(EventView event) {
+    public static long baseVersionOf(EventView event) {
         Matcher base =
                 BASE.matcher(
                         event.metadataLengthBytes() > MAX_BASE_BYTES
@@ -35,35 +35,35 @@ public final class CheckpointStreamNaming {
     }
 
     /** Returns true if the name is that of a consumer group's or a processor's stream. */
-    public static boolean contains(String stream) {
-        return isOfProcessor(stream) || SystemStreamKind.of(stream) == SystemStreamKind.GROUP;
+    public static boolean isCheckpointStream(String stream) {
+        return isProcessorStream(stream) || SystemStreamKind.of(stream) == SystemStreamKind.GROUP;
     }
 
-    public static boolean isOfProcessor(String stream) {
+    public static boolean isProcessorStream(String stream) {
         return SystemStreamKind.of(stream) == SystemStreamKind.PROCESSOR;
     }
 
     /** Returns true if an event with this name in this stream is a checkpoint. */
     public static boolean isCheckpoint(String stream, String eventName) {
-        return contains(stream) && SystemStreamKind.ofRecord(stream, eventName) != null;
+        return isCheckpointStream(stream) && SystemStreamKind.ofRecord(stream, eventName) != null;
     }
 
     /**
      * Returns the first version of a stream's newest checkpoint, or {@link Long#MAX_VALUE} if none.
      */
-    public static long lastCheckpoint(
+    public static long lastCheckpointVersion(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
-        return checkpointAmongLast(Long.MAX_VALUE, reader, streamId, key, watermark);
+        return recentCheckpointVersion(Long.MAX_VALUE, reader, streamId, key, watermark);
     }
 
-    /** Like {@link #lastCheckpoint}, but searches only the newest {@code count} events. */
-    public static long checkpointAmongLast(
+    /** Like {@link #lastCheckpointVersion}, but searches only the newest {@code count} events. */
+    public static long recentCheckpointVersion(
             long count, EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
         String stream = streamId.toString();
         long[] version = {Long.MAX_VALUE};
-        if (contains(stream)) {
+        if (isCheckpointStream(stream)) {
             var _ =
                     reader.scanStream(
                             streamId,
@@ -75,7 +75,7 @@ public final class CheckpointStreamNaming {
                                 if (!event.isErased()
                                         && isCheckpoint(
                                                 stream, new String(event.storedName(), UTF_8))) {
-                                    version[0] = baseOf(event);
+                                    version[0] = baseVersionOf(event);
                                 }
                                 return version[0] == Long.MAX_VALUE;
                             });

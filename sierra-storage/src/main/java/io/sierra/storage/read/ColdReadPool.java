@@ -44,7 +44,7 @@ public final class ColdReadPool implements Executor {
     }
 
     /** Queues a read, or runs {@code onRejected} if the pool is full or shut down. */
-    public void handOver(Runnable read, Runnable onRejected) {
+    public void submit(Runnable read, Runnable onRejected) {
         try {
             execute(read);
         } catch (RejectedExecutionException _) {

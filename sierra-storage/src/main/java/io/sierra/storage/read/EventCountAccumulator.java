@@ -16,7 +16,7 @@ public final class EventCountAccumulator {
     /** Approximate memory use of a group, excluding its name. */
     private static final int GROUP_BYTES = 80;
 
-    private static final long MAX_BYTES = Share.GROUPS_PER_COUNT.bytes();
+    private static final long MAX_BYTES = Share.GROUPS_PER_COUNT.limitBytes();
 
     private final TreeMap<String, Long> groups = new TreeMap<>();
     private long groupBytes;
@@ -28,7 +28,7 @@ public final class EventCountAccumulator {
     private long events;
 
     /** Returns the UTC day of a timestamp, counted from 1970-01-01. */
-    public static long dayOf(long timestampNanos) {
+    public static long epochDayOf(long timestampNanos) {
         return Math.floorDiv(timestampNanos, NANOS_PER_DAY);
     }
 
@@ -38,12 +38,12 @@ public final class EventCountAccumulator {
     }
 
     /** Adds to the count of the events with a given UTF-8 name. */
-    public void addName(byte[] name, long count) {
+    public void addCountForName(byte[] name, long count) {
         addGroup(new String(name, StandardCharsets.UTF_8), count);
     }
 
-    /** Adds to the count of a day, given as a result of {@link #dayOf}. */
-    public void addDay(long day, long count) {
+    /** Adds to the count of a day, given as a result of {@link #epochDayOf}. */
+    public void addCountForDay(long day, long count) {
         addGroup(LocalDate.ofEpochDay(day).toString(), count);
     }
 

@@ -19,7 +19,7 @@ public final class EventNameFilter {
     }
 
     /** Returns true if the event's name is in this set. */
-    public boolean contain(EventView event) {
+    public boolean matches(EventView event) {
         event.copyName(name.clear());
         int low = 0;
         int high = names.length - 1;

@@ -43,18 +43,18 @@ public interface EventReader {
      *
      * @param watermark the read's watermark, which must have been obtained before this call
      */
-    default @Nullable EventReader cached(
+    default @Nullable EventReader cachedReader(
             StreamId streamId, PartitionKey partitionKey, long watermark) {
         return null;
     }
 
-    /** Like {@link #cached(StreamId, PartitionKey, long)}, for the lookup of one event. */
-    default @Nullable EventReader cached(EventId id) {
+    /** Like {@link #cachedReader(StreamId, PartitionKey, long)}, for the lookup of one event. */
+    default @Nullable EventReader cachedReader(EventId id) {
         return null;
     }
 
     /** Returns a prefetcher for upcoming reads, for use by one thread. */
-    default BatchReadPrefetcher readAhead() {
+    default BatchReadPrefetcher newPrefetcher() {
         return BatchReadPrefetcher.NOTHING;
     }
 
@@ -98,15 +98,15 @@ public interface EventReader {
      * Returns the first version of the stream generation that is current at a watermark: 0 if the
      * stream was never deleted.
      */
-    long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+    long generationStartVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException;
 
     /**
      * Returns the latest timestamp among a stream's trimmed events, and the number of its newest
      * tombstone, as of a watermark. The stream's next tombstone builds on these values.
      */
-    TrimTombstoneMetadata trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
-            throws IOException;
+    TrimTombstoneMetadata latestTrimMetadata(
+            StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException;
 
     /** Returns the last version assigned in a stream, even if it has expired; -1 if none. */
     long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
@@ -126,7 +126,7 @@ public interface EventReader {
     default long firstVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         ScanRange all = ScanRange.ascending(0, Long.MAX_VALUE);
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                         this, streamId, partitionKey, all, watermark, EventView::streamVersion)
                 .orElse(-1L);
     }
@@ -159,11 +159,11 @@ public interface EventReader {
     @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException;
 
     /** Returns the jumps that restores have left in a partition, up to its current watermark. */
-    SequenceJumps jumps(int partitionId) throws IOException;
+    SequenceJumps sequenceJumps(int partitionId) throws IOException;
 
     /**
-     * Like {@link #jumps}, but never blocks. Returns null while the jumps are being loaded, which
-     * happens only in a restored store.
+     * Like {@link #sequenceJumps}, but never blocks. Returns null while the jumps are being loaded,
+     * which happens only in a restored store.
      */
     @Nullable SequenceJumps cachedJumps(int partitionId);
 

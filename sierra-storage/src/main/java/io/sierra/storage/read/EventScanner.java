@@ -205,7 +205,7 @@ abstract class EventScanner {
         if (lastUpTo(wanted, found) != wanted) {
             return wanted + step; // the event expired after it was located
         }
-        return isBackwards() ? found.firstInSegment() - 1 : found.lastInSegment() + 1;
+        return isBackwards() ? found.firstNumberInSegment() - 1 : found.lastNumberInSegment() + 1;
     }
 
     private long currentLocation() throws IOException {

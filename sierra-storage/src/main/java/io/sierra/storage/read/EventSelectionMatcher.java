@@ -41,8 +41,8 @@ final class EventSelectionMatcher {
         return isEverything
                 || (fromNanos <= event.timestampNanos()
                         && event.timestampNanos() <= lastNanos
-                        && (names == null || names.contain(event))
-                        && (search == null || search.isIn(event)));
+                        && (names == null || names.matches(event))
+                        && (search == null || search.matches(event)));
     }
 
     /** Returns how much of a page's {@link ScanRange#MAX_LOOKED_AT} budget an event consumes. */
@@ -61,7 +61,7 @@ final class EventSelectionMatcher {
      */
     boolean mayMatch(SegmentTimeRanges times, int segmentNumber) {
         return (fromNanos <= 0 && lastNanos == Long.MAX_VALUE)
-                || times.of(segmentNumber)
+                || times.get(segmentNumber)
                         .map(range -> range.overlaps(fromNanos, lastNanos))
                         .orElse(true);
     }

@@ -65,7 +65,7 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
             if (indexed < next) {
                 cursor.close(); // the mapped file may be older than the index
             }
-            FrameReader frame = indexed < 0 ? null : cursor.moveToUnlessGone(found.location());
+            FrameReader frame = indexed < 0 ? null : cursor.moveToUnlessCompacted(found.location());
             if (frame == null && indexed >= 0 && !isOffline.getAsBoolean()) {
                 // Merged into an earlier expired range; see PartitionScanner.skipMissing.
                 next = indexed == next ? next + 1 : index.firstSequenceFrom(partitionId, next);
@@ -107,7 +107,7 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
     }
 
     private static void collectFromMarker(FrameReader marker, Map<StreamKey, LastVersion> last) {
-        for (LostEntries.Versions listed : marker.lostVersions()) {
+        for (LostEntries.Versions listed : marker.lostStreamVersions()) {
             StreamKey stream = new StreamKey(listed.keyHigh(), listed.keyLow());
             last.put(
                     stream, new LastVersion(marker.firstSequence(), stream, listed.firstVersion()));

@@ -29,7 +29,7 @@ public final class ExpiryTombstoneFactory {
      * @param user the requesting user; null if there are no named users
      * @return the tombstone, or null if there are no such events
      */
-    public static @Nullable NewTombstone trim(
+    public static @Nullable NewTombstone createTrim(
             EventReader reader,
             int partitionId,
             StreamId streamId,
@@ -60,7 +60,7 @@ public final class ExpiryTombstoneFactory {
      * Creates a tombstone that ends a stream generation and deletes its snapshots, even if all its
      * events have already expired. Returns null if the generation has no events and no snapshots.
      */
-    public static @Nullable NewTombstone trimAll(
+    public static @Nullable NewTombstone createTrimAll(
             EventReader reader,
             int partitionId,
             StreamId streamId,
@@ -72,7 +72,8 @@ public final class ExpiryTombstoneFactory {
         boolean hasSnapshots = hasSnapshots(reader, streamId, key, watermark);
         long last = reader.streamVersion(streamId, key, watermark);
         if (last < 0
-                || (!hasSnapshots && last < reader.generationStart(streamId, key, watermark))) {
+                || (!hasSnapshots
+                        && last < reader.generationStartVersion(streamId, key, watermark))) {
             return null;
         }
         Expiry expiry = new Expiry.Trim(/* isAll= */ true, hasSnapshots ? watermark : 0);
@@ -104,7 +105,7 @@ public final class ExpiryTombstoneFactory {
     private static TrimTombstoneMetadata detailsOf(
             Tombstone trim, EventReader reader, PartitionKey key, long watermark)
             throws IOException {
-        TrimTombstoneMetadata history = reader.trimHistory(trim.streamId(), key, watermark);
+        TrimTombstoneMetadata history = reader.latestTrimMetadata(trim.streamId(), key, watermark);
         long[] latest = {history.latestMillis()};
         EventVisitor trackLatest =
                 event -> {
@@ -133,7 +134,7 @@ public final class ExpiryTombstoneFactory {
     private static boolean hasSnapshots(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
-        StreamId snapshots = SnapshotStreamNaming.of(streamId);
+        StreamId snapshots = SnapshotStreamNaming.snapshotStreamOf(streamId);
         return snapshots != null
                 && reader.scanStream(
                                 snapshots,
@@ -150,19 +151,20 @@ public final class ExpiryTombstoneFactory {
     }
 
     /**
-     * Creates a tombstone for all streams with a prefix, to append under {@link Tombstone#keyOf}.
+     * Creates a tombstone for all streams with a prefix, to append under {@link
+     * Tombstone#partitionKeyOf}.
      *
      * @param except see {@link Expiry.Prefix}
      * @param firstSequence no stream with an event in the range may have an event left before it
      * @param endSequence exclusive; must not exceed the watermark
      */
-    public static NewEvent prefix(
+    public static NewEvent createPrefixExpiry(
             int partitionId,
             String prefix,
             List<String> except,
             long firstSequence,
             long endSequence) {
-        return prefix(
+        return createPrefixExpiry(
                 partitionId,
                 prefix,
                 except,
@@ -175,14 +177,14 @@ public final class ExpiryTombstoneFactory {
      * Creates a prefix tombstone that also records {@code latestMillis}, the latest timestamp among
      * the events that it and earlier tombstones for the prefix remove.
      */
-    public static NewEvent prefix(
+    public static NewEvent createPrefixExpiry(
             int partitionId,
             String prefix,
             List<String> except,
             long firstSequence,
             long endSequence,
             long latestMillis) {
-        return prefix(
+        return createPrefixExpiry(
                 partitionId,
                 prefix,
                 except,
@@ -193,7 +195,7 @@ public final class ExpiryTombstoneFactory {
     }
 
     /** Creates a prefix tombstone with optional fields. */
-    public static NewEvent prefix(
+    public static NewEvent createPrefixExpiry(
             int partitionId,
             String prefix,
             List<String> except,
@@ -214,7 +216,7 @@ public final class ExpiryTombstoneFactory {
                         new Expiry.Prefix(prefix, except));
         return NewTombstone.of(
                         erasure,
-                        Tombstone.keyOf(partitionId),
+                        Tombstone.partitionKeyOf(partitionId),
                         /* id= */ null,
                         /* user= */ null,
                         details)

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class FirstEventReader {
     private FirstEventReader() {}
 
-    public static <T> Optional<T> inStream(
+    public static <T> Optional<T> readFromStream(
             EventReader reader,
             StreamId streamId,
             PartitionKey key,
@@ -28,7 +28,7 @@ public final class FirstEventReader {
         return Optional.ofNullable(visitor.value);
     }
 
-    public static <T> Optional<T> inPartition(
+    public static <T> Optional<T> readFromPartition(
             EventReader reader,
             int partitionId,
             ScanRange sequences,
@@ -41,10 +41,10 @@ public final class FirstEventReader {
     }
 
     /** Returns true if the event at a sequence exists and is not erased. */
-    public static boolean isIntact(
+    public static boolean hasUnerasedEvent(
             EventReader reader, int partitionId, long sequence, long watermark) throws IOException {
         ScanRange only = ScanRange.ascending(sequence, sequence);
-        return inPartition(reader, partitionId, only, watermark, event -> !event.isErased())
+        return readFromPartition(reader, partitionId, only, watermark, event -> !event.isErased())
                 .orElse(false);
     }
 

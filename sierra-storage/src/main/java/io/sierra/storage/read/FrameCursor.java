@@ -139,7 +139,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * @throws CorruptSegmentException if the frame is corrupt
      */
     public FrameReader moveTo(long location) throws IOException {
-        FrameReader reader = moveToUnlessGone(location);
+        FrameReader reader = moveToUnlessCompacted(location);
         if (reader == null) {
             throw new IOException(
                     "%s: the frame at offset %d has expired"
@@ -154,7 +154,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * Like {@link #moveTo(long)}, for a location from a possibly stale index. Returns null if
      * compaction has merged the frame into an expired range that starts elsewhere.
      */
-    public @Nullable FrameReader moveToUnlessGone(long location) throws IOException {
+    public @Nullable FrameReader moveToUnlessCompacted(long location) throws IOException {
         FrameReader reader = moveToHeader(location);
         if (reader != null) {
             verifyFrame();
@@ -163,12 +163,12 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /**
-     * Like {@link #moveToUnlessGone}, for a caller that reads only the header, or the events that
-     * it selects through this cursor. In a large transaction, the other events are not read.
+     * Like {@link #moveToUnlessCompacted}, for a caller that reads only the header, or the events
+     * that it selects through this cursor. In a large transaction, the other events are not read.
      */
     public @Nullable FrameReader moveToHeader(long location) throws IOException {
         if (isWriter) {
-            archived.requireAtHand(location);
+            archived.requireAvailableLocally(location);
         }
         try {
             FrameReader reader =
@@ -341,14 +341,14 @@ public final class FrameCursor implements EventView, AutoCloseable {
         } catch (IOException e) {
             throw new CorruptSegmentException(
                     "%s: cannot read the frame at offset %d: %s"
-                            .formatted(reader.file(), fileOffset, e.getMessage()));
+                            .formatted(reader.fileName(), fileOffset, e.getMessage()));
         }
 
         if (start != fileOffset
                 && reader.kind() != FrameKind.GONE
                 && reader.kind() != FrameKind.FILLER) {
             throw new CorruptSegmentException(
-                    reader.file(), fileOffset, "start of the frame", fileOffset, start);
+                    reader.fileName(), fileOffset, "start of the frame", fileOffset, start);
         }
         return start == fileOffset;
     }
@@ -365,7 +365,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
             if (group.storedEnd() > mapped.byteSize()) {
                 throw new IOException("the file was truncated");
             }
-            reader.wrapPiece(
+            reader.wrapExtent(
                     mapped.asSlice(group.storedStart(), group.storedEnd() - group.storedStart()),
                     group.start());
             reader.moveToHeader(group.start());
@@ -375,7 +375,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (decoded == null) {
             throw new IOException("its compressed record is corrupt");
         }
-        reader.standAt(reader.segment(), decoded.bytes(), decoded.start()); // already verified
+        reader.moveToUnverified(
+                reader.segment(), decoded.bytes(), decoded.start()); // already verified
         return decoded.start();
     }
 
@@ -385,17 +386,18 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (table == null) {
             return true;
         }
-        int wanted = table.pieceAt(fileOffset);
+        int wanted = table.extentIndexAt(fileOffset);
         if (wanted >= 0
-                && fileOffset - table.startOf(wanted)
-                        >= table.endOf(wanted) - table.placeOf(wanted)) {
+                && fileOffset - table.logicalStartOf(wanted)
+                        >= table.physicalEndOf(wanted) - table.physicalStartOf(wanted)) {
             return false;
         }
         if (wanted != piece && wanted >= 0) {
             MemorySegment file = Objects.requireNonNull(lease).segment();
-            long position = table.placeOf(wanted);
-            reader.wrapPiece(
-                    file.asSlice(position, table.endOf(wanted) - position), table.startOf(wanted));
+            long position = table.physicalStartOf(wanted);
+            reader.wrapExtent(
+                    file.asSlice(position, table.physicalEndOf(wanted) - position),
+                    table.logicalStartOf(wanted));
             piece = wanted;
         }
         return true;
@@ -416,7 +418,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
             MappedPageGuard.read(() -> {
                 for (int i = first; i < end; i++) {
                     boolean isRepeated = i > first && locations[i] == locations[i - 1];
-                    if (!isRepeated && !archived.areIn(FrameLocation.segmentNumber(locations[i]))) {
+                    if (!isRepeated
+                            && !archived.isArchived(FrameLocation.segmentNumber(locations[i]))) {
                         frames.add(locations[i]);
                     }
                 }
@@ -468,7 +471,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
         for (int i = next; i < end; i++) {
             long start = FrameLocation.fileOffset(locations[i]);
             if (FrameLocation.segmentNumber(locations[i]) != segmentNumber
-                    || !Objects.requireNonNull(pages).request(start, start + TOUCHED_BYTES)) {
+                    || !Objects.requireNonNull(pages)
+                            .checkOrStartFetch(start, start + TOUCHED_BYTES)) {
                 return i;
             }
         }
@@ -506,7 +510,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     private FrameReader openSegment(int segmentNumber) throws IOException {
         close();
-        isInArchive = archived.areIn(segmentNumber);
+        isInArchive = archived.isArchived(segmentNumber);
         if (isInArchive) {
             ReaderPoolGuard.requireDedicatedThread();
         }
@@ -516,7 +520,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
                 new FrameReader(file.segment(), file.description(), newLease.segment());
         lease = newLease;
         choosePageLoader(reader);
-        pieces = newLease.pieces();
+        pieces = newLease.extentTable();
         piece = -1;
         resolvedOffset = -1;
         frame = reader;
@@ -524,13 +528,13 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     private void choosePageLoader(FrameReader reader) {
-        PagePreloader random = Objects.requireNonNull(lease).slowPages();
+        PagePreloader random = Objects.requireNonNull(lease).pagePreloader();
         if (isInArchive) {
             pages = random.forColdStorage(readsBackwards);
         } else {
-            pages = isSequential ? random.sequential(readsBackwards) : random;
+            pages = isSequential ? random.forSequentialScan(readsBackwards) : random;
         }
-        reader.fetchFrom(pages);
+        reader.setPagePreloader(pages);
         compressed = lease.compressedReader(pages);
     }
 
@@ -637,8 +641,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
         FrameReader event = frame();
         long position = event.eventFileOffset();
         if (position != resolvedOffset) {
-            resolvedExpired = event.isExpired() || erasures.expire(event, watermark);
-            resolvedErased = resolvedExpired || event.isErased() || erasures.erase(event);
+            resolvedExpired = event.isExpired() || erasures.isExpired(event, watermark);
+            resolvedErased = resolvedExpired || event.isErased() || erasures.isErased(event);
             resolvedOffset = position;
         }
     }
@@ -733,6 +737,6 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (compressed != null && !bytes.isNative()) {
             return StoredBytes.of(bytes.toArray(ValueLayout.JAVA_BYTE));
         }
-        return new MappedBytes(Objects.requireNonNull(lease).share(), bytes);
+        return new MappedBytes(Objects.requireNonNull(lease).duplicate(), bytes);
     }
 }

@@ -35,10 +35,10 @@ final class FramePrefetcher implements AutoCloseable {
     private record RequestedFrame(Lease file, long start) {
         /** Waits for the header. Skips a large frame, of which a read may need only a part. */
         void requestRest() {
-            file.slowPages().fetch(start, start + FrameReader.HEADER_BYTES);
+            file.pagePreloader().fetch(start, start + FrameReader.HEADER_BYTES);
             int length = FrameReader.peekLengthBytes(file.segment(), start);
             if (length > FIRST_REQUEST_BYTES && length < LargeFrameCache.MIN_FRAME_BYTES) {
-                var _ = file.slowPages().request(start, start + length);
+                var _ = file.pagePreloader().checkOrStartFetch(start, start + length);
             }
         }
     }
@@ -62,7 +62,7 @@ final class FramePrefetcher implements AutoCloseable {
             leases[count] = files.of(segmentNumber).mapped().acquire();
             segmentNumbers[count] = segmentNumber;
             count++;
-            compressed[held] = leases[held].compressedReader(leases[held].slowPages());
+            compressed[held] = leases[held].compressedReader(leases[held].pagePreloader());
         }
         CompressedSegmentReader reader = compressed[held];
         if (reader == null) {
@@ -78,18 +78,18 @@ final class FramePrefetcher implements AutoCloseable {
         }
         long start = group.storedStart();
         long end = group.isVerbatim() ? start + FIRST_REQUEST_BYTES : group.storedEnd();
-        if (file.slowPages().request(start, end)) {
+        if (file.pagePreloader().checkOrStartFetch(start, end)) {
             touchList.add(file.segment(), start, start + FrameCursor.TOUCHED_BYTES);
         }
     }
 
     private void add(Lease file, long fileOffset) {
-        ExtentTable pieces = file.pieces();
+        ExtentTable pieces = file.extentTable();
         long start = pieces == null ? fileOffset : pieces.physicalOffsetOf(fileOffset);
         if (start < 0 || start + FrameReader.HEADER_BYTES > file.segment().byteSize()) {
             return;
         }
-        if (file.slowPages().request(start, start + FIRST_REQUEST_BYTES)) {
+        if (file.pagePreloader().checkOrStartFetch(start, start + FIRST_REQUEST_BYTES)) {
             touchList.add(file.segment(), start, start + FrameCursor.TOUCHED_BYTES);
         } else {
             requested.add(new RequestedFrame(file, start));
@@ -97,7 +97,7 @@ final class FramePrefetcher implements AutoCloseable {
     }
 
     void load() {
-        touchList.touch();
+        touchList.prefetchAll();
         // The last request tends to complete last, so the thread sleeps only once.
         requested.reversed().forEach(RequestedFrame::requestRest);
     }

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LargeFrameCache {
     /** The cache of all stores in this JVM, because its limit is a share of the heap. */
-    static final LargeFrameCache SHARED = new LargeFrameCache(Share.LARGE_TRANSACTIONS.bytes());
+    static final LargeFrameCache SHARED =
+            new LargeFrameCache(Share.LARGE_TRANSACTIONS.limitBytes());
 
     /** A smaller frame is verified in a few microseconds. */
     static final int MIN_FRAME_BYTES = 64 << 10;

@@ -33,7 +33,7 @@ final class LostEventSearch {
     private static boolean isOnLoss(PartitionScanner scanner, long sequence) {
         FrameReader frame = scanner.cursor.lastFrame();
         return frame != null
-                && frame.isLoss()
+                && frame.isAcceptedLoss()
                 && PartitionScanner.isLost(frame, scanner.partitionId, sequence);
     }
 }

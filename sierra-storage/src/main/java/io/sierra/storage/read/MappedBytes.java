@@ -17,7 +17,7 @@ record MappedBytes(MappingCache.Lease lease, MemorySegment bytes) implements Sto
     public void copy(int offset, ByteBuffer target) throws IOException {
         MappedPageGuard.read(() -> {
             int length = target.remaining();
-            lease.slowPages().fetch(bytes, offset, length);
+            lease.pagePreloader().fetch(bytes, offset, length);
             MemorySegment.copy(bytes, offset, MemorySegment.ofBuffer(target), 0, length);
             return null;
         });

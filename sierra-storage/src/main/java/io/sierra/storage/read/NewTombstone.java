@@ -40,7 +40,7 @@ public record NewTombstone(
      * @param user the requesting user; null if there are no named users
      * @return the tombstone, or null if the range has no events
      */
-    public static @Nullable NewTombstone of(
+    public static @Nullable NewTombstone createErasure(
             EventReader reader,
             int partitionId,
             StreamId streamId,
@@ -65,15 +65,15 @@ public record NewTombstone(
                 : of(
                         erasure,
                         id,
-                        TombstonePayload.writeErasure(
+                        TombstonePayload.encodeErasure(
                                 erasure, partitionKey, user, firstVersion, /* endSequence= */ -1));
     }
 
     /**
-     * Like {@link #of}, but also covers trimmed and lost events, which a restore can bring back.
-     * The range of the tombstone is empty if no other events remain.
+     * Like {@link #createErasure}, but also covers trimmed and lost events, which a restore can
+     * bring back. The range of the tombstone is empty if no other events remain.
      */
-    public static @Nullable NewTombstone includingTrimmed(
+    public static @Nullable NewTombstone createErasureIncludingTrimmed(
             EventReader reader,
             int partitionId,
             StreamId streamId,
@@ -107,7 +107,7 @@ public record NewTombstone(
         }
         long end = lastVersion == Long.MAX_VALUE ? watermark : -1;
         return of(
-                erasure, id, TombstonePayload.writeErasure(erasure, key, user, firstVersion, end));
+                erasure, id, TombstonePayload.encodeErasure(erasure, key, user, firstVersion, end));
     }
 
     /** Describes the events that currently exist in a version range; null if there are none. */
@@ -121,7 +121,7 @@ public record NewTombstone(
             @Nullable Expiry expiry)
             throws IOException {
         Position first =
-                FirstEventReader.inStream(
+                FirstEventReader.readFromStream(
                                 reader, streamId, partitionKey, versions, watermark, Position::of)
                         .orElse(null);
         if (first == null) {
@@ -130,7 +130,7 @@ public record NewTombstone(
         ScanRange backwards =
                 new ScanRange(versions.first(), versions.last(), /* isBackwards= */ true);
         Position last =
-                FirstEventReader.inStream(
+                FirstEventReader.readFromStream(
                                 reader, streamId, partitionKey, backwards, watermark, Position::of)
                         .orElse(null);
         // The events may have expired between the two scans.
@@ -156,7 +156,7 @@ public record NewTombstone(
             @Nullable EventId id,
             @Nullable String user,
             TrimTombstoneMetadata details) {
-        return of(erasure, id, TombstonePayload.write(erasure, key, user, details));
+        return of(erasure, id, TombstonePayload.encode(erasure, key, user, details));
     }
 
     /** Wraps the encoded payload of a tombstone. */
@@ -173,17 +173,17 @@ public record NewTombstone(
         return new NewTombstone(
                 erasure.firstVersion(),
                 erasure.lastVersion(),
-                Tombstone.keyOf(erasure.partitionId()),
+                Tombstone.partitionKeyOf(erasure.partitionId()),
                 event);
     }
 
     /** Marks this trim as issued by a {@code DAYS} policy, which a restore always reapplies. */
-    public NewTombstone byAge() throws IOException {
+    public NewTombstone withAgeRetentionFlag() throws IOException {
         byte[] payload = event.payload();
         TrimTombstoneMetadata details = TrimTombstoneMetadata.parse(payload);
         return of(
                 Objects.requireNonNull(Tombstone.parse(partitionKey.hash(), 0, 0, 0, payload)),
-                Tombstone.keyIn(payload),
+                Tombstone.parsePartitionKey(payload),
                 event.id(),
                 /* user= */ null,
                 new TrimTombstoneMetadata(
@@ -191,7 +191,7 @@ public record NewTombstone(
     }
 
     /** Returns the number of events covered, including those that are already erased. */
-    public long events() {
+    public long eventCount() {
         return lastVersion - firstVersion + 1;
     }
 }

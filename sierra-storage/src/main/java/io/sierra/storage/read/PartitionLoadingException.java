@@ -22,7 +22,7 @@ public final class PartitionLoadingException extends IOException {
     }
 
     /** Returns the loading progress, from 0 to 99. */
-    public int percent() {
+    public int percentComplete() {
         return percent;
     }
 }

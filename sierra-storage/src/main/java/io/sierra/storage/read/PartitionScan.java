@@ -7,7 +7,7 @@ public record PartitionScan(int partitionId, ScanRange range, long watermark) {
         return new PartitionScan(partitionId, ScanRange.ascending(first, end - 1), end);
     }
 
-    public PartitionScan from(long next) {
+    public PartitionScan startingAt(long next) {
         return new PartitionScan(partitionId, range.from(next), watermark);
     }
 }

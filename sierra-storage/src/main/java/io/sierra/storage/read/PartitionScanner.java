@@ -81,7 +81,7 @@ class PartitionScanner extends EventScanner {
 
     /** Returns the selection index, or null if there is none or the partition is offline. */
     final @Nullable SelectionIndex selections() {
-        return offlineReason.apply(partitionId) == null ? lister.selections() : null;
+        return offlineReason.apply(partitionId) == null ? lister.selectionIndex() : null;
     }
 
     /** Notes that a location holds no event any more, and starts to follow the survivors. */
@@ -168,7 +168,7 @@ class PartitionScanner extends EventScanner {
 
     /** Returns true if the frame marks the sequence as lost or expired. */
     static boolean isLost(FrameReader frame, int partitionId, long sequence) {
-        return frame.kind().isHole()
+        return frame.kind().isGapMarker()
                 && frame.partitionId() == partitionId
                 && frame.firstSequence() <= sequence
                 && sequence < frame.endSequence();

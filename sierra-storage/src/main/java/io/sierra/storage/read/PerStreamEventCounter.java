@@ -48,8 +48,8 @@ final class PerStreamEventCounter {
             }
             hasMore = page.hasMore();
             if (hasMore) {
-                ReadCancellation.requireWanted();
-                rest = rest.after(page.goesOnAfter().orElseThrow().utf8());
+                ReadCancellation.throwIfCancelled();
+                rest = rest.after(page.resumeAfter().orElseThrow().utf8());
             }
         }
         return tally.counts();
@@ -71,10 +71,10 @@ final class PerStreamEventCounter {
                             eventsRead++;
                             add(event, by, tally);
                             return eventsRead <= MIN_READ_BEFORE_CANCEL
-                                    || !ReadCancellation.isAbandoned();
+                                    || !ReadCancellation.isCancelled();
                         });
         if (eventsRead > MIN_READ_BEFORE_CANCEL) {
-            ReadCancellation.requireWanted();
+            ReadCancellation.throwIfCancelled();
         }
         return eventsRead - before;
     }
@@ -82,8 +82,10 @@ final class PerStreamEventCounter {
     private static void add(EventView event, EventGrouping by, EventCountAccumulator tally) {
         switch (by) {
             case NONE -> {}
-            case NAME -> tally.addName(event.storedName(), 1);
-            case DAY -> tally.addDay(EventCountAccumulator.dayOf(event.timestampNanos()), 1);
+            case NAME -> tally.addCountForName(event.storedName(), 1);
+            case DAY ->
+                    tally.addCountForDay(
+                            EventCountAccumulator.epochDayOf(event.timestampNanos()), 1);
         }
     }
 }

@@ -26,13 +26,13 @@ public record PrefetchedLookup(
 
     /** Returns the result of the {@code n}th lookup of a prefetch. */
     public static PrefetchedLookup of(IndexPrefetchBatch fetched, int n) {
-        return fetched.isLookedUp(n)
+        return fetched.isLookupDone(n)
                 ? new PrefetchedLookup(
                         true,
-                        fetched.foundNumber(n),
+                        fetched.foundVersionOrSequence(n),
                         fetched.location(n),
                         fetched.hasDefaultPartitionKey(n),
-                        fetched.isSealed(n))
+                        fetched.isInFlushedIndex(n))
                 : NONE;
     }
 
@@ -42,7 +42,7 @@ public record PrefetchedLookup(
     }
 
     /** Returns true if the lookup was made and found nothing in the searched bucket. */
-    public boolean saysNothingIsThere() {
+    public boolean isKnownAbsent() {
         return known && location == FrameLocation.NONE;
     }
 }

@@ -76,7 +76,7 @@ public final class ReadCache {
     }
 
     private long generation() {
-        return Integer.toUnsignedLong(erasures.added());
+        return Integer.toUnsignedLong(erasures.totalAddedCount());
     }
 
     private @Nullable EventReader find(
@@ -96,7 +96,7 @@ public final class ReadCache {
     }
 
     /** Returns a fill for a scan that is about to start, or null if none is wanted. */
-    public @Nullable ReadCacheLoader fillForScan(
+    public @Nullable ReadCacheLoader loaderForScan(
             int partitionId, StreamId id, PartitionKey key, ScanRange range, long watermark) {
         return isCacheable(range)
                 ? fill(
@@ -110,7 +110,7 @@ public final class ReadCache {
     }
 
     /** Returns a fill for a version lookup that is about to start, or null if none is wanted. */
-    public @Nullable ReadCacheLoader fillForVersion(
+    public @Nullable ReadCacheLoader loaderForVersionLookup(
             int partitionId, StreamId id, PartitionKey key, long watermark) {
         return fill(
                 partitionId,
@@ -169,7 +169,7 @@ public final class ReadCache {
         if (tombstone.expiry() instanceof Expiry.Prefix) {
             table = null;
         } else if (current != null) {
-            for (Tombstone part : tombstone.byStream()) {
+            for (Tombstone part : tombstone.splitByStream()) {
                 StreamKey stream = StreamKey.of(part.streamId(), part.partitionId());
                 update(current, stream.high(), stream.low(), _ -> null);
             }
@@ -177,7 +177,7 @@ public final class ReadCache {
     }
 
     /** Returns true if a log entry that was just indexed must be passed to {@link #onCommit}. */
-    public boolean wantsCommit() {
+    public boolean needsCommitNotification() {
         VarHandle.fullFence(); // orders the writes to the index before the reads of the table
         return table != null;
     }

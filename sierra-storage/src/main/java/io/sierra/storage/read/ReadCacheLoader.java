@@ -38,7 +38,7 @@ public final class ReadCacheLoader {
     }
 
     /** Returns a visitor that copies the cursor's event and then calls {@code visitor}. */
-    public EventVisitor copying(FrameCursor cursor, EventVisitor visitor) {
+    public EventVisitor wrapVisitor(FrameCursor cursor, EventVisitor visitor) {
         return event -> {
             add(cursor);
             return visitor.onEvent(event);
@@ -60,7 +60,7 @@ public final class ReadCacheLoader {
         // A tombstone is removed after compaction has replaced the file, so the file is checked
         // last.
         boolean isLive =
-                !cursor.isErased() && !erasures.concern(cursor.frame()) && !cursor.isOutdated();
+                !cursor.isErased() && !erasures.covers(cursor.frame()) && !cursor.isOutdated();
         return isLive && events.isContinuedBy(cursor) ? events.plus(cursor, maxBytes) : null;
     }
 

@@ -27,12 +27,12 @@ public final class ReadCancellation {
     }
 
     /** Returns true if this thread can run a long read without delaying other reads. */
-    public static boolean hasOwnThread() {
+    public static boolean isOnDedicatedThread() {
         return Thread.currentThread().isVirtual() || IS_ABANDONED.isBound();
     }
 
     /** Returns true if this thread's read has been cancelled; false outside of {@link #run}. */
-    public static boolean isAbandoned() {
+    public static boolean isCancelled() {
         return IS_ABANDONED.isBound() && IS_ABANDONED.get().getAsBoolean();
     }
 
@@ -43,18 +43,18 @@ public final class ReadCancellation {
      *     pool
      */
     @SuppressWarnings("ThreadPriorityCheck") // correctness does not rely on yield()
-    public static void beginNextSlice() throws IOException {
-        if (hasOwnThread()) {
-            requireWanted();
+    public static void yieldToOtherReads() throws IOException {
+        if (isOnDedicatedThread()) {
+            throwIfCancelled();
             Thread.yield(); // virtual threads share their carriers, and are not preempted
         } else {
             ReaderPoolGuard.requireDedicatedThread();
         }
     }
 
-    /** Throws if this thread's read {@link #isAbandoned}. */
-    public static void requireWanted() throws AbandonedException {
-        if (isAbandoned()) {
+    /** Throws if this thread's read {@link #isCancelled}. */
+    public static void throwIfCancelled() throws AbandonedException {
+        if (isCancelled()) {
             throw new AbandonedException();
         }
     }

@@ -31,12 +31,12 @@ public final class ReaderPoolGuard {
     }
 
     /** Runs work whose reads throw {@link InArchiveException} instead of using cold storage. */
-    public static void run(Runnable work) {
+    public static void runWithoutColdStorage(Runnable work) {
         SHARED.run(work);
     }
 
-    /** Like {@link #run}, for work that returns a result. */
-    public static <T extends @Nullable Object, X extends Throwable> T call(
+    /** Like {@link #runWithoutColdStorage}, for work that returns a result. */
+    public static <T extends @Nullable Object, X extends Throwable> T callWithoutColdStorage(
             ScopedValue.CallableOp<T, X> work) throws X {
         return SHARED.call(work);
     }

@@ -40,10 +40,10 @@ final class ScanPageReader {
             } else {
                 examinable--;
                 if (budget != null) {
-                    isPaused = budget.spendStep(++run) && !isInsideTransaction(scanner);
+                    isPaused = budget.consumeStep(++run) && !isInsideTransaction(scanner);
                 } else if (++steps > ScanSkipBudget.SLICE_STEPS) {
                     steps = 0;
-                    ReadCancellation.beginNextSlice();
+                    ReadCancellation.yieldToOtherReads();
                 }
             }
         }

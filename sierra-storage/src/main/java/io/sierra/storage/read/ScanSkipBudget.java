@@ -33,22 +33,22 @@ public final class ScanSkipBudget {
      * @param afterLastEvent the sequence after the last visited event, or else the scan's start
      * @param next the result of the scan
      */
-    public static boolean hasPaused(long afterLastEvent, long next) {
+    public static boolean hasRemoteScanPaused(long afterLastEvent, long next) {
         return next != ScanRange.NO_MORE && Math.abs(next - afterLastEvent) >= MIN_RUN;
     }
 
     /** Charges one step, which is step number {@code run} of its run; returns true to pause. */
-    public boolean spendStep(long run) {
+    public boolean consumeStep(long run) {
         stepsLeft--;
-        return isSpent() && run >= MIN_RUN;
+        return isExhausted() && run >= MIN_RUN;
     }
 
     /** Charges a scan that has paused on another node. */
-    public void spendAll() {
+    public void exhaust() {
         stepsLeft = 0;
     }
 
-    public boolean isSpent() {
+    public boolean isExhausted() {
         return stepsLeft <= 0;
     }
 }

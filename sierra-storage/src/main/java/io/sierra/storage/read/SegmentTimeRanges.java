@@ -27,7 +27,7 @@ public final class SegmentTimeRanges {
     }
 
     /** Returns a segment's time range; empty if it is unknown, as for the open segment. */
-    public Optional<Range> of(int segmentNumber) {
+    public Optional<Range> get(int segmentNumber) {
         @Nullable Range[] known = ranges;
         return 0 <= segmentNumber && segmentNumber < known.length
                 ? Optional.ofNullable(known[segmentNumber])

@@ -70,7 +70,7 @@ final class SelectionIndexScanner extends PartitionScanner {
         super(plain, plain.range, count);
         this.context = context;
         this.query = query;
-        this.listener = skips.query().isAll() ? null : skips.listener();
+        this.listener = skips.query().matchesAll() ? null : skips.listener();
         this.step = isBackwards() ? -1 : 1;
         this.last = isBackwards() ? range.first() : range.last();
         this.prefetchCount = Math.clamp(count, 1, MAX_PREFETCHED);
@@ -94,13 +94,13 @@ final class SelectionIndexScanner extends PartitionScanner {
         }
         long next = nextCandidate(wanted);
         if (isBeyond(next, last)) {
-            next = query.isOrdered() ? last : last + step;
+            next = query.isOrderPreserved() ? last : last + step;
             lastOfRun = last;
         } else {
-            lastOfRun = candidates.lastOfRun(next, isBackwards());
+            lastOfRun = candidates.lastConsecutiveCandidate(next, isBackwards());
             prefetchFrom(next);
         }
-        if (next != wanted && query.isOrdered()) {
+        if (next != wanted && query.isOrderPreserved()) {
             next = startOfTransaction(wanted, next);
         }
         if (next != wanted && listener != null && !listener.onSkipped(wanted, next)) {
@@ -111,7 +111,7 @@ final class SelectionIndexScanner extends PartitionScanner {
 
     private long nextCandidate(long from) throws IOException {
         long next = candidates.nextCandidate(from, isBackwards());
-        while (!candidates.spans(next) && !isBeyond(next, last)) {
+        while (!candidates.isInRange(next) && !isBeyond(next, last)) {
             if (++searches > MAX_SHARED_SEARCHES) {
                 ReaderPoolGuard.requireDedicatedThread();
             }
@@ -173,9 +173,11 @@ final class SelectionIndexScanner extends PartitionScanner {
         }
         IndexPrefetchBatch wanted = new IndexPrefetchBatch(prefetchCount);
         for (long next = candidate;
-                candidates.spans(next) && !isBeyond(next, last) && wanted.count() < prefetchCount;
+                candidates.isInRange(next)
+                        && !isBeyond(next, last)
+                        && wanted.count() < prefetchCount;
                 next = candidates.nextCandidate(next + step, isBackwards())) {
-            wanted.addPartition(partitionId, next);
+            wanted.addPartitionLookup(partitionId, next);
             lastPrefetched = next;
         }
         context.prefetcher.accept(wanted);
@@ -196,9 +198,9 @@ final class SelectionIndexScanner extends PartitionScanner {
         locatedSequence = END;
         int segment = FrameLocation.segmentNumber(found[0]);
         if (found[0] != FrameLocation.NONE
-                && context.archived.areIn(segment)
+                && context.archived.isArchived(segment)
                 && !query.equals(IndexQuery.SERVER_TIMES)) {
-            context.selections.maintainer().onNeeded(segment);
+            context.selections.maintainer().onIndexFileNeeded(segment);
         }
     }
 

@@ -32,7 +32,7 @@ public final class SequenceJumpCache {
         this.isOffline = isOffline;
     }
 
-    /** See {@link EventReader#jumps}. */
+    /** See {@link EventReader#sequenceJumps}. */
     public SequenceJumps get(int partitionId, EventReader reader) throws IOException {
         long watermark = reader.watermark(partitionId);
         SequenceJumps jumps = cached(partitionId, watermark);

@@ -22,7 +22,7 @@ public record SequenceJumps(List<SequenceJump> all) {
 
     /** Looks up the LOST frame at a sequence; see {@link EventReader#lostRange}. */
     interface Probe {
-        @Nullable LostEventRange at(long sequence) throws IOException;
+        @Nullable LostEventRange lostRangeAt(long sequence) throws IOException;
     }
 
     /**
@@ -33,8 +33,8 @@ public record SequenceJumps(List<SequenceJump> all) {
         List<SequenceJump> found = new ArrayList<>();
         long sequence = SequenceJump.MIN_LENGTH - 1;
         while (sequence < watermark) {
-            LostEventRange range = probe.at(sequence);
-            if (range != null && range.isJump()) {
+            LostEventRange range = probe.lostRangeAt(sequence);
+            if (range != null && range.isSequenceJump()) {
                 found.add(new SequenceJump(range.firstSequence(), range.endSequence()));
             }
             sequence = range == null ? sequence : range.endSequence() - 1;
@@ -54,7 +54,7 @@ public record SequenceJumps(List<SequenceJump> all) {
      *
      * @param end the partition's end; must be current if the position exceeds it
      */
-    public @Nullable SequenceJump divergenceAt(long position, long end) {
+    public @Nullable SequenceJump findDivergingJump(long position, long end) {
         if (position > end) {
             return all.isEmpty() ? null : all.getLast();
         }
@@ -67,7 +67,7 @@ public record SequenceJumps(List<SequenceJump> all) {
     }
 
     /** Returns the number of sequences before a position that are not in a jump. */
-    public long countBefore(long position) {
+    public long countSequencesBefore(long position) {
         long count = position;
         for (SequenceJump jump : all) {
             count -= Math.clamp(position - jump.firstSequence(), 0, jump.length());
@@ -75,8 +75,11 @@ public record SequenceJumps(List<SequenceJump> all) {
         return count;
     }
 
-    /** Returns the sequence outside the jumps for which {@link #countBefore} has this result. */
-    public long sequenceAt(long count) {
+    /**
+     * Returns the sequence outside the jumps for which {@link #countSequencesBefore} has this
+     * result.
+     */
+    public long nthSequence(long count) {
         long sequence = count;
         for (SequenceJump jump : all) {
             if (jump.firstSequence() <= sequence) {
@@ -88,12 +91,12 @@ public record SequenceJumps(List<SequenceJump> all) {
 
     /** Moves a position back over the jumps that directly precede it. */
     public long skipBackward(long position) {
-        long count = countBefore(position);
-        return count == 0 ? 0 : sequenceAt(count - 1) + 1;
+        long count = countSequencesBefore(position);
+        return count == 0 ? 0 : nthSequence(count - 1) + 1;
     }
 
     /** Moves a position forward over the jumps that directly follow it. */
     public long skipForward(long position) {
-        return sequenceAt(countBefore(position));
+        return nthSequence(countSequencesBefore(position));
     }
 }

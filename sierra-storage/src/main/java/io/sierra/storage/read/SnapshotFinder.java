@@ -15,7 +15,7 @@ public record SnapshotFinder(
 
     /** Returns true if an event is not erased. Under its stream's key, each one is a snapshot. */
     public boolean hasReadableEvent() throws IOException {
-        return UnerasedEventCheck.exists(reader, snapshots, key, watermark);
+        return UnerasedEventCheck.hasUnerasedEvent(reader, snapshots, key, watermark);
     }
 
     /**
@@ -23,7 +23,7 @@ public record SnapshotFinder(
      * event with another name. Under its own default key, the snapshot stream may be an unrelated
      * stream, so only the name identifies a snapshot.
      */
-    public List<ScanRange> rangesNamedSnapshot() throws IOException {
+    public List<ScanRange> snapshotVersionRanges() throws IOException {
         RangeCollector collector = new RangeCollector();
         for (long next = 0; next != ScanRange.NO_MORE; ) {
             ScanRange rest = ScanRange.ascending(next, Long.MAX_VALUE);

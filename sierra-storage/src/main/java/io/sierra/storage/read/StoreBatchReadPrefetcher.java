@@ -36,28 +36,28 @@ final class StoreBatchReadPrefetcher implements BatchReadPrefetcher {
     }
 
     @Override
-    public void get(EventId id) {
+    public void addEventLookup(EventId id) {
         batchFor(partitioning.partitionNamedBy(id))
-                .addEvent(id.mostSignificantBits(), id.leastSignificantBits());
+                .addEventLookup(id.mostSignificantBits(), id.leastSignificantBits());
     }
 
     @Override
-    public void streamVersion(StreamId streamId, PartitionKey partitionKey) {
+    public void addVersionLookup(StreamId streamId, PartitionKey partitionKey) {
         int partitionId = partitioning.partitionOf(partitionKey);
         StreamKey stream = StreamKey.of(streamId, partitionId);
-        batchFor(partitionId).addStreamEnd(stream.high(), stream.low());
+        batchFor(partitionId).addLastVersionLookup(stream.high(), stream.low());
     }
 
     @Override
-    public void scanStream(StreamId streamId, PartitionKey partitionKey, long firstVersion) {
+    public void addStreamScan(StreamId streamId, PartitionKey partitionKey, long firstVersion) {
         int partitionId = partitioning.partitionOf(partitionKey);
         StreamKey stream = StreamKey.of(streamId, partitionId);
-        batchFor(partitionId).addStream(stream.high(), stream.low(), firstVersion);
+        batchFor(partitionId).addStreamLookup(stream.high(), stream.low(), firstVersion);
     }
 
     @Override
-    public void scanPartition(int partitionId, long firstSequence) {
-        batchFor(partitionId).addPartition(partitionId, firstSequence);
+    public void addPartitionScan(int partitionId, long firstSequence) {
+        batchFor(partitionId).addPartitionLookup(partitionId, firstSequence);
     }
 
     private IndexPrefetchBatch batchFor(int partitionId) {
@@ -105,10 +105,10 @@ final class StoreBatchReadPrefetcher implements BatchReadPrefetcher {
     private void fetch(int bucketId, IndexPrefetchBatch wanted) {
         try {
             var _ =
-                    buckets.read(
+                    buckets.runRead(
                             bucketId,
                             () -> {
-                                buckets.of(/* partitionId= */ bucketId).prefetch(wanted);
+                                buckets.readerFor(/* partitionId= */ bucketId).prefetch(wanted);
                                 return wanted;
                             });
         } catch (IOException _) {
@@ -117,7 +117,7 @@ final class StoreBatchReadPrefetcher implements BatchReadPrefetcher {
     }
 
     @Override
-    public PrefetchedLookup hint(int n) {
+    public PrefetchedLookup lookupResult(int n) {
         IndexPrefetchBatch prefetch = n < count ? byBucket[bucketIds[n]] : null;
         return prefetch == null
                 ? PrefetchedLookup.NONE

@@ -44,10 +44,10 @@ public final class StoreReader implements EventReader {
          * @throws PartitionLoadingException if the bucket is not open yet
          * @throws PartitionFailedException if the bucket cannot be opened
          */
-        BucketReader of(int partitionId) throws IOException;
+        BucketReader readerFor(int partitionId) throws IOException;
 
         /** Runs a read, during which the reader of the partition's bucket stays valid. */
-        <T> T read(int partitionId, MappedPageGuard.Read<T> read) throws IOException;
+        <T> T runRead(int partitionId, MappedPageGuard.Read<T> read) throws IOException;
     }
 
     /** Creates a reader whose cache follows a budget. */
@@ -67,23 +67,25 @@ public final class StoreReader implements EventReader {
         this.jumps = new SequenceJumpCache(id -> offlineReason.apply(id) != null);
         setCacheBytes(
                 Math.min(DEFAULT_CACHE_BYTES, HeapBudgetPlan.CURRENT.heapBytes() / CACHE_DIVISOR));
-        cacheBudget.onShrink(this::clearCaches);
+        cacheBudget.addShrinkListener(this::clearCaches);
     }
 
-    /** Sets the total size of the buckets' read caches. Call before the first {@link #cached}. */
+    /**
+     * Sets the total size of the buckets' read caches. Call before the first {@link #cachedReader}.
+     */
     public void setCacheBytes(long bytes) {
         cacheBudget.setCapacity(
                 bytes, HeapBudgetPlan.CURRENT.ceilingBytes(HeapBudgetPlan.Share.READ_CACHE));
     }
 
     private long bucketCacheBytes() {
-        return cacheBudget.bytes() / partitioning.bucketCount();
+        return cacheBudget.capacityBytes() / partitioning.bucketCount();
     }
 
     private void clearCaches() {
         for (int id = 0; id < partitioning.bucketCount(); id++) {
             try {
-                buckets.of(id).cache().clear(); // partition n is in bucket n
+                buckets.readerFor(id).cache().clear(); // partition n is in bucket n
             } catch (IOException _) {
                 // A bucket that is not open has no cache.
             }
@@ -92,11 +94,11 @@ public final class StoreReader implements EventReader {
 
     @Override
     public long watermark(int partitionId) {
-        return watermarks.get(partitionId).end();
+        return watermarks.get(partitionId).endSequence();
     }
 
     @Override
-    public @Nullable EventReader cached(
+    public @Nullable EventReader cachedReader(
             StreamId streamId, PartitionKey partitionKey, long watermark) {
         int partitionId = partitioning.partitionOf(partitionKey);
         // A system stream may have events under two partition keys.
@@ -107,7 +109,7 @@ public final class StoreReader implements EventReader {
     }
 
     @Override
-    public @Nullable EventReader cached(EventId id) {
+    public @Nullable EventReader cachedReader(EventId id) {
         ReadCache cache = cacheOf(partitioning.partitionNamedBy(id));
         return cache == null ? null : cache.find(id, bucketCacheBytes(), this);
     }
@@ -116,14 +118,14 @@ public final class StoreReader implements EventReader {
         try {
             return bucketCacheBytes() == 0 || offlineReason.apply(partitionId) != null
                     ? null
-                    : buckets.of(partitionId).cache();
+                    : buckets.readerFor(partitionId).cache();
         } catch (IOException _) {
             return null; // the ordinary read reports why the bucket is not open
         }
     }
 
     @Override
-    public BatchReadPrefetcher readAhead() {
+    public BatchReadPrefetcher newPrefetcher() {
         return new StoreBatchReadPrefetcher(partitioning, buckets);
     }
 
@@ -137,7 +139,7 @@ public final class StoreReader implements EventReader {
         int homePartition = partitioning.partitionNamedBy(id);
         IOException unavailable = null;
         try {
-            if (!hint.saysNothingIsThere()
+            if (!hint.isKnownAbsent()
                     && get(
                             partitioning.bucketOf(homePartition),
                             id,
@@ -150,11 +152,11 @@ public final class StoreReader implements EventReader {
             unavailable = e; // the event may be in another bucket
         }
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
-            if (hint.saysNothingIsThere() && bucketId == partitioning.bucketOf(homePartition)) {
+            if (hint.isKnownAbsent() && bucketId == partitioning.bucketOf(homePartition)) {
                 continue;
             }
             try {
-                var _ = buckets.of(bucketId); // partition n is in bucket n
+                var _ = buckets.readerFor(bucketId); // partition n is in bucket n
             } catch (PartitionLoadingException | PartitionFailedException e) {
                 unavailable = e; // the event may be in another bucket
                 continue;
@@ -201,10 +203,10 @@ public final class StoreReader implements EventReader {
             EventVisitor visitor)
             throws IOException {
 
-        return buckets.read(
+        return buckets.runRead(
                 bucketId,
                 () -> {
-                    BucketReader bucket = buckets.of(bucketId);
+                    BucketReader bucket = buckets.readerFor(bucketId);
                     try (FrameCursor cursor = bucket.cursor()) {
                         // Skip an expired match, because another partition may have a live one.
                         BucketReader.Wanted wanted =
@@ -235,7 +237,7 @@ public final class StoreReader implements EventReader {
         @Nullable T result = null;
         @Nullable IOException failure = null;
         try {
-            result = buckets.read(partitionId, read);
+            result = buckets.runRead(partitionId, read);
         } catch (IOException e) {
             failure = e;
         }
@@ -265,10 +267,11 @@ public final class StoreReader implements EventReader {
                 partitionId,
                 watermark,
                 () -> {
-                    BucketReader bucket = buckets.of(partitionId);
+                    BucketReader bucket = buckets.readerFor(partitionId);
                     ReadCacheLoader fill =
                             bucket.cache()
-                                    .fillForVersion(partitionId, streamId, partitionKey, watermark);
+                                    .loaderForVersionLookup(
+                                            partitionId, streamId, partitionKey, watermark);
                     long last = lastVersion(partitionId, streamId, partitionKey, watermark, hint);
                     if (fill != null) {
                         fill.endVersionLookup(
@@ -287,7 +290,7 @@ public final class StoreReader implements EventReader {
             throws IOException {
         long[] last = {-1};
         var _ =
-                buckets.of(partitionId)
+                buckets.readerFor(partitionId)
                         .scanStream(
                                 partitionId,
                                 streamId,
@@ -338,7 +341,7 @@ public final class StoreReader implements EventReader {
                                             /* partitionKey= */ null,
                                             watermark,
                                             PrefetchedLookup.NONE);
-                            BucketReader bucket = buckets.of(partitionId);
+                            BucketReader bucket = buckets.readerFor(partitionId);
                             try (FrameCursor cursor = bucket.cursor().asOf(watermark)) {
                                 return last >= 0
                                         && !bucket.hasExpired(cursor, partitionId, streamId, last);
@@ -347,15 +350,15 @@ public final class StoreReader implements EventReader {
     }
 
     @Override
-    public long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+    public long generationStartVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
-        return lookUp(TombstoneIndex::generationStart, streamId, partitionKey, watermark);
+        return lookUp(TombstoneIndex::generationStartVersion, streamId, partitionKey, watermark);
     }
 
     @Override
-    public TrimTombstoneMetadata trimHistory(
+    public TrimTombstoneMetadata latestTrimMetadata(
             StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
-        return lookUp(TombstoneIndex::history, streamId, partitionKey, watermark);
+        return lookUp(TombstoneIndex::latestTrimMetadata, streamId, partitionKey, watermark);
     }
 
     /** A query about the tombstones of one stream. */
@@ -377,10 +380,10 @@ public final class StoreReader implements EventReader {
                 partitionId,
                 watermark,
                 () -> {
-                    BucketReader bucket = buckets.of(partitionId);
+                    BucketReader bucket = buckets.readerFor(partitionId);
                     try (FrameCursor cursor = bucket.cursor()) {
                         return query.run(
-                                bucket.tombstones(), cursor, partitionId, streamId, watermark);
+                                bucket.tombstoneIndex(), cursor, partitionId, streamId, watermark);
                     }
                 });
     }
@@ -393,20 +396,20 @@ public final class StoreReader implements EventReader {
             long watermark,
             PrefetchedLookup hint)
             throws IOException {
-        BucketReader bucket = buckets.of(partitionId);
+        BucketReader bucket = buckets.readerFor(partitionId);
         StreamKey stream = StreamKey.of(streamId, partitionId);
         FoundEvent found = new FoundEvent();
         long last = bucket.lastVersion(stream, hint, found);
         // Fast path: if the watermark has not moved, all sealed events are below it.
         if (found.hasDefaultPartitionKey()
-                && found.isSealed()
+                && found.isInFlushedIndex()
                 && watermark(partitionId) == watermark) {
             boolean keyMatches =
                     partitionKey == null || partitionKey.equals(streamId.defaultPartitionKey());
             return keyMatches ? last : -1;
         }
         try (FrameCursor cursor = bucket.cursor()) {
-            long version = bucket.moveToLast(cursor, streamId, stream, last, found);
+            long version = bucket.moveToLastSurvivingEvent(cursor, streamId, stream, last, found);
             if (version < 0) {
                 return last; // all its events are lost or compacted away
             }
@@ -418,7 +421,8 @@ public final class StoreReader implements EventReader {
             }
             do {
                 long assigned = bucket.lastVersionUpTo(stream, version - 1, found);
-                version = bucket.moveToLast(cursor, streamId, stream, assigned, found);
+                version =
+                        bucket.moveToLastSurvivingEvent(cursor, streamId, stream, assigned, found);
                 if (version < 0) {
                     return assigned;
                 }
@@ -436,7 +440,7 @@ public final class StoreReader implements EventReader {
                 partitionId,
                 endSequence,
                 () ->
-                        buckets.of(partitionId)
+                        buckets.readerFor(partitionId)
                                 .expiredRange(partitionId, firstSequence, endSequence));
     }
 
@@ -446,7 +450,9 @@ public final class StoreReader implements EventReader {
         return readUnlessOffline(
                 partitionId,
                 endSequence,
-                () -> buckets.of(partitionId).findLoss(partitionId, firstSequence, endSequence));
+                () ->
+                        buckets.readerFor(partitionId)
+                                .findLoss(partitionId, firstSequence, endSequence));
     }
 
     @Override
@@ -457,13 +463,13 @@ public final class StoreReader implements EventReader {
                         sequence + 1,
                         () ->
                                 Optional.ofNullable(
-                                        buckets.of(partitionId)
+                                        buckets.readerFor(partitionId)
                                                 .lostRange(partitionId, sequence, watermark)))
                 .orElse(null);
     }
 
     @Override
-    public SequenceJumps jumps(int partitionId) throws IOException {
+    public SequenceJumps sequenceJumps(int partitionId) throws IOException {
         return jumps.get(partitionId, this);
     }
 
@@ -480,10 +486,10 @@ public final class StoreReader implements EventReader {
             if (isRequested(bucketId, watermarks)) {
                 int bucket = bucketId;
                 pages.add(
-                        buckets.read(
+                        buckets.runRead(
                                 bucket,
                                 () ->
-                                        buckets.of(bucket)
+                                        buckets.readerFor(bucket)
                                                 .lister()
                                                 .list(range, count, id -> watermarks[id] > 0)));
             }
@@ -523,12 +529,14 @@ public final class StoreReader implements EventReader {
             if (isRequested(bucketId, watermarks)) {
                 int bucket = bucketId;
                 tally.add(
-                        buckets.read(
+                        buckets.runRead(
                                 bucket,
                                 () ->
                                         prefix.length == 0
-                                                ? buckets.of(bucket).lister().count(by, wanted)
-                                                : buckets.of(bucket)
+                                                ? buckets.readerFor(bucket)
+                                                        .lister()
+                                                        .count(by, wanted)
+                                                : buckets.readerFor(bucket)
                                                         .lister()
                                                         .count(prefix, wanted)));
             }
@@ -564,7 +572,7 @@ public final class StoreReader implements EventReader {
                 partitionId,
                 watermark,
                 () ->
-                        buckets.of(partitionId)
+                        buckets.readerFor(partitionId)
                                 .scanStream(
                                         partitionId,
                                         streamId,
@@ -588,7 +596,7 @@ public final class StoreReader implements EventReader {
                 partitionId,
                 watermark,
                 () ->
-                        buckets.of(partitionId)
+                        buckets.readerFor(partitionId)
                                 .scanPartition(
                                         partitionId, range, count, watermark, skips, visitor));
     }

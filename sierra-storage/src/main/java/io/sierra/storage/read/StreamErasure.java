@@ -21,15 +21,16 @@ public record StreamErasure(
         StreamId streamId, PartitionKey key, long firstVersion, long lastVersion) {
 
     /** Returns true if the range covers every version that the stream has or will have. */
-    public boolean isWhole() {
+    public boolean coversAllVersions() {
         return firstVersion == 0 && lastVersion == Long.MAX_VALUE;
     }
 
     /** Returns the stream of snapshots that may repeat the erased contents, or null. */
-    public @Nullable StreamId snapshots(EventReader reader, long watermark) throws IOException {
+    public @Nullable StreamId affectedSnapshotStream(EventReader reader, long watermark)
+            throws IOException {
         return SystemStreamKind.of(streamId.toString()) == null
-                        && (isWhole() || coversContents(reader, watermark))
-                ? SnapshotStreamNaming.of(streamId)
+                        && (coversAllVersions() || coversContents(reader, watermark))
+                ? SnapshotStreamNaming.snapshotStreamOf(streamId)
                 : null;
     }
 
@@ -71,9 +72,9 @@ public record StreamErasure(
      * @param snapshotKey a key under which the stream has snapshots, for the error message
      * @throws IllegalArgumentException if the range spares a part of a stream that was trimmed
      */
-    public void requireSnapshotsDispensable(
+    public void requireSnapshotsErasable(
             EventReader reader, long watermark, PartitionKey snapshotKey) throws IOException {
-        long start = reader.generationStart(streamId, key, watermark);
+        long start = reader.generationStartVersion(streamId, key, watermark);
         long last = reader.streamVersion(streamId, key, watermark);
         boolean coversAll = firstVersion <= start && lastVersion >= last;
         if (!coversAll && start <= last && reader.firstVersion(streamId, key, watermark) != start) {

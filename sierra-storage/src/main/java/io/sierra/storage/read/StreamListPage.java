@@ -12,9 +12,9 @@ import java.util.Optional;
  * different partition keys are never split across pages.
  *
  * @param streams may be empty although more follow, if all examined streams were filtered out
- * @param goesOnAfter the name after which the next page starts; empty on the last page
+ * @param resumeAfter the name after which the next page starts; empty on the last page
  */
-public record StreamListPage(List<ListedStream> streams, Optional<StreamId> goesOnAfter) {
+public record StreamListPage(List<ListedStream> streams, Optional<StreamId> resumeAfter) {
     private static final Comparator<ListedStream> BY_NAME =
             Comparator.comparing(
                             (ListedStream stream) -> stream.streamId().utf8(),
@@ -25,7 +25,7 @@ public record StreamListPage(List<ListedStream> streams, Optional<StreamId> goes
     public static final StreamListPage EMPTY = new StreamListPage(List.of(), Optional.empty());
 
     public boolean hasMore() {
-        return goesOnAfter.isPresent();
+        return resumeAfter.isPresent();
     }
 
     /** Merges several partitions' pages of one range into a page of about {@code count} streams. */
@@ -33,7 +33,7 @@ public record StreamListPage(List<ListedStream> streams, Optional<StreamId> goes
         // The merged page is complete only up to the earliest name at which an input page ends.
         Optional<byte[]> end =
                 pages.stream()
-                        .flatMap(page -> page.goesOnAfter.stream())
+                        .flatMap(page -> page.resumeAfter.stream())
                         .map(StreamId::utf8)
                         .min(Arrays::compareUnsigned);
         List<ListedStream> all =

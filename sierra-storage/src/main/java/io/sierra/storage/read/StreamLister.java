@@ -45,7 +45,7 @@ public interface StreamLister {
     }
 
     /** Returns the index of event names and stream categories, or null if there is none. */
-    default @Nullable SelectionIndex selections() {
+    default @Nullable SelectionIndex selectionIndex() {
         return null;
     }
 

@@ -19,7 +19,7 @@ public record StreamNameRange(byte[] prefix, byte[] after) {
     }
 
     /** Returns true if {@code after}, and not the prefix, determines where the range starts. */
-    public boolean beginsAfter() {
+    public boolean hasExclusiveStart() {
         return after.length > 0 && Arrays.compareUnsigned(after, prefix) >= 0;
     }
 

@@ -49,17 +49,17 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
     }
 
     /** Returns true if the stream holds deadline records, which only the server may remove. */
-    public boolean holdsDeadlines(EventReader reader, long watermark) throws IOException {
+    public boolean hasDeadlineRecords(EventReader reader, long watermark) throws IOException {
         return DeadlineStreamContentKind.of(reader, streamId, key, watermark)
                 == DeadlineStreamContentKind.RECORDS;
     }
 
     /**
-     * Checks a version that a user passed for {@link #before}.
+     * Checks a version that a user passed for {@link #createTrimBefore}.
      *
      * @throws IllegalArgumentException if the version is beyond the stream's next version
      */
-    public void requireWithinStream(long version, EventReader reader, long watermark)
+    public void requireVersionInRange(long version, EventReader reader, long watermark)
             throws IOException {
         long next = reader.streamVersion(streamId, key, watermark) + 1;
         Optional<String> problem = TrimArgumentValidator.problemOf(version, next);
@@ -69,7 +69,7 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
     }
 
     /** Creates the tombstone for the events before a version; null if there are none. */
-    public @Nullable NewTombstone before(
+    public @Nullable NewTombstone createTrimBefore(
             long version,
             EventReader reader,
             int partitionId,
@@ -79,8 +79,9 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
         long end =
                 Math.min(
                         version,
-                        CheckpointStreamNaming.lastCheckpoint(reader, streamId, key, watermark));
-        return ExpiryTombstoneFactory.trim(
+                        CheckpointStreamNaming.lastCheckpointVersion(
+                                reader, streamId, key, watermark));
+        return ExpiryTombstoneFactory.createTrim(
                 reader, partitionId, streamId, key, watermark, end, id, user);
     }
 
@@ -90,16 +91,17 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
      *
      * @throws IllegalArgumentException if the stream holds a checkpoint
      */
-    public @Nullable NewTombstone all(
+    public @Nullable NewTombstone createTrimAll(
             EventReader reader, int partitionId, long watermark, @Nullable String user)
             throws IOException {
-        long checkpoint = CheckpointStreamNaming.lastCheckpoint(reader, streamId, key, watermark);
+        long checkpoint =
+                CheckpointStreamNaming.lastCheckpointVersion(reader, streamId, key, watermark);
         if (checkpoint != Long.MAX_VALUE) {
             throw new IllegalArgumentException(
                     "event %d of stream %s%s: it is the latest checkpoint of a consumer group or processor, so the stream cannot be deleted; use ETRIM with KEEP 1 to remove the earlier events"
                             .formatted(checkpoint, streamId, CHECKPOINT_STAYS));
         }
-        return ExpiryTombstoneFactory.trimAll(
+        return ExpiryTombstoneFactory.createTrimAll(
                 reader, partitionId, streamId, key, watermark, id, user);
     }
 
@@ -108,7 +110,7 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
      * the stream's version, and is retried after a conflict. Otherwise an append that was based on
      * the deleted events could survive as the start of the next stream generation.
      */
-    public static @Nullable Outcome append(
+    public static @Nullable Outcome appendTombstone(
             TombstoneFactory factory, BiFunction<NewTombstone, List<StreamCheck>, AppendResult> log)
             throws IOException {
         for (int attempt = 0; ; attempt++) {
@@ -127,7 +129,7 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
 
     private static List<StreamCheck> checksOf(NewTombstone tombstone) {
         Tombstone parsed = Tombstone.parse(0, 0, 0, 0, tombstone.event().payload());
-        return parsed != null && parsed.endsLife()
+        return parsed != null && parsed.deletesStream()
                 ? List.of(
                         new StreamCheck(
                                 parsed.streamId(),

@@ -27,15 +27,15 @@ final class SurvivingEventCursor {
      * ask again. Searches the index at most once.
      */
     long next(long sequence) throws IOException {
-        if (!survivors.spans(sequence)) {
-            survivors = selections.survivorsAt(partitionId, sequence);
+        if (!survivors.isInRange(sequence)) {
+            survivors = selections.survivingEventsAt(partitionId, sequence);
         }
         return survivors.nextCandidate(sequence, isBackwards);
     }
 
     /** Reports a segment in which a supposed survivor had been removed. */
     void onMissed(int segment) {
-        selections.maintainer().onNeeded(segment);
+        selections.maintainer().onIndexFileNeeded(segment);
     }
 
     /** Returns true if the current survivors are best read one by one. */
@@ -45,6 +45,6 @@ final class SurvivingEventCursor {
 
     /** Returns how many further survivors directly follow the result of {@link #next}. */
     long runAfter(long survivor) {
-        return Math.abs(survivors.lastOfRun(survivor, isBackwards) - survivor);
+        return Math.abs(survivors.lastConsecutiveCandidate(survivor, isBackwards) - survivor);
     }
 }

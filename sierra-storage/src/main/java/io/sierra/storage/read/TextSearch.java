@@ -41,7 +41,7 @@ public final class TextSearch {
      *
      * @throws UncheckedIOException on a disk read error
      */
-    public boolean isIn(EventView event) {
+    public boolean matches(EventView event) {
         return isInName(event)
                 || isInStreamId(event)
                 || isInPayload(event)
@@ -50,7 +50,7 @@ public final class TextSearch {
     }
 
     /** Returns true if the bytes of a file contain the text, as stored or with JSON escapes. */
-    public boolean isInFile(DeviceFile file) throws IOException {
+    public boolean matchesFile(DeviceFile file) throws IOException {
         matcher.reset();
         return anyChunkOfFile(file, matcher::find)
                 || (matcher.takeSawBackslash() && anyChunkOfFile(file, newDecoder()::find));
@@ -69,17 +69,17 @@ public final class TextSearch {
     private boolean isInName(EventView event) {
         if (event.isErased()) {
             byte[] former = event.storedName();
-            if (isIn(former, former.length)) {
+            if (matches(former, former.length)) {
                 return true;
             }
         }
         event.copyName(chunk, 0);
-        return isIn(chunk, event.nameLengthBytes());
+        return matches(chunk, event.nameLengthBytes());
     }
 
     private boolean isInStreamId(EventView event) {
         event.copyStreamId(chunk, 0);
-        return isIn(chunk, event.streamIdLengthBytes());
+        return matches(chunk, event.streamIdLengthBytes());
     }
 
     private boolean isInPayload(EventView event) {
@@ -112,16 +112,16 @@ public final class TextSearch {
                 high >>>= DIGIT_BITS;
             }
         }
-        return isIn(chunk, ID_LAYOUT.length());
+        return matches(chunk, ID_LAYOUT.length());
     }
 
-    private boolean isIn(byte[] whole, int length) {
+    private boolean matches(byte[] whole, int length) {
         matcher.reset();
         return matcher.find(whole, length);
     }
 
     private boolean isInData(int length) {
-        return isIn(chunk, length)
+        return matches(chunk, length)
                 || (matcher.takeSawBackslash() && newDecoder().find(chunk, length));
     }
 

@@ -38,20 +38,21 @@ public final class TombstoneIndex {
     }
 
     private static StreamKey streamKey(StreamId stream, int partitionId) {
-        return StreamKey.ofLives(stream, partitionId + PARTITION_IDS);
+        return StreamKey.ofGenerationTombstones(stream, partitionId + PARTITION_IDS);
     }
 
     private static StreamKey prefixKey(String prefix, int partitionId) {
-        return StreamKey.ofLives(
+        return StreamKey.ofGenerationTombstones(
                 StreamId.of(prefix.isEmpty() ? "*" : prefix), partitionId + 2 * PARTITION_IDS);
     }
 
     /** Returns the first version of the stream generation that is current at a watermark. */
-    public long generationStart(
+    public long generationStartVersion(
             FrameCursor cursor, int partitionId, StreamId stream, long watermark)
             throws IOException {
         TombstoneIterator deletions =
-                new TombstoneIterator(cursor, StreamKey.ofLives(stream, partitionId), watermark);
+                new TombstoneIterator(
+                        cursor, StreamKey.ofGenerationTombstones(stream, partitionId), watermark);
         FoundEvent lastRemoved = new FoundEvent();
         long start = 0;
         for (Tombstone deletion = deletions.next(); deletion != null; deletion = deletions.next()) {
@@ -65,7 +66,7 @@ public final class TombstoneIndex {
     }
 
     /** Returns the latest trimmed timestamp and the newest tombstone number of a stream. */
-    public TrimTombstoneMetadata history(
+    public TrimTombstoneMetadata latestTrimMetadata(
             FrameCursor cursor, int partitionId, StreamId stream, long watermark)
             throws IOException {
         TombstoneIterator trims =
@@ -79,7 +80,7 @@ public final class TombstoneIndex {
                         new TombstoneIterator(
                                 cursor, prefixKey(name.substring(0, end), partitionId), watermark);
                 Tombstone trim = byPrefix.next();
-                if (trim != null && trim.isAbout(stream)) {
+                if (trim != null && trim.mayCoverStream(stream)) {
                     latest = Math.max(latest, byPrefix.details.latestMillis());
                 }
             }
@@ -93,7 +94,7 @@ public final class TombstoneIndex {
      * or else {@link TrimTombstoneMetadata#UNKNOWN}. Reads no frame unless a tombstone follows that
      * event.
      */
-    public long latestMillisIfEmptied(
+    public long lastTrimmedMillisIfEmpty(
             FrameCursor cursor,
             int partitionId,
             StreamId stream,
@@ -149,7 +150,7 @@ public final class TombstoneIndex {
                 nextNumber =
                         index.lastStreamVersionUpTo(key.high(), key.low(), nextNumber - 1, found);
                 Tombstone tombstone =
-                        frame.firstSequence() < watermark ? Tombstone.in(frame) : null;
+                        frame.firstSequence() < watermark ? Tombstone.readFrom(frame) : null;
                 if (tombstone != null) {
                     frame.moveToEvent(0);
                     details = TrimTombstoneMetadata.parse(frame.payloadBytes());

@@ -65,9 +65,9 @@ final class TombstoneRangeCache {
                 if (!isNew && (!exists || found.location() < start)) {
                     return read.ranges;
                 }
-                FrameReader frame = exists ? cursor.moveToUnlessGone(found.location()) : null;
+                FrameReader frame = exists ? cursor.moveToUnlessCompacted(found.location()) : null;
                 TombstoneRanges ranges =
-                        add(frame == null ? null : Tombstone.in(frame), read.ranges);
+                        add(frame == null ? null : Tombstone.readFrom(frame), read.ranges);
                 MappedPageGuard.throwPendingError();
                 read =
                         new Known(
@@ -89,13 +89,13 @@ final class TombstoneRangeCache {
         if (tombstone == null) {
             return before;
         }
-        TombstoneRanges ranges = before.with(tombstone);
+        TombstoneRanges ranges = before.withTombstone(tombstone);
         // The range for a deleted stream's snapshots starts at 0, but most streams have none.
-        for (Tombstone part : tombstone.byStream()) {
+        for (Tombstone part : tombstone.splitByStream()) {
             StreamKey stream = StreamKey.of(part.streamId(), part.partitionId());
             if (!part.equals(tombstone)
                     && index.lastStreamVersion(stream.high(), stream.low()) >= 0) {
-                ranges = ranges.with(part);
+                ranges = ranges.withTombstone(part);
             }
         }
         return ranges;

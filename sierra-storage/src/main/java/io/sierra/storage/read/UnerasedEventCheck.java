@@ -11,7 +11,7 @@ public final class UnerasedEventCheck {
     private UnerasedEventCheck() {}
 
     /** Searches backwards, because an erasure usually covers the older events. */
-    public static boolean exists(
+    public static boolean hasUnerasedEvent(
             EventReader reader, StreamId stream, PartitionKey key, long watermark)
             throws IOException {
         boolean[] found = {false};

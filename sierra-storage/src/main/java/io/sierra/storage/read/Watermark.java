@@ -18,7 +18,7 @@ public final class Watermark {
     private long removedEnd;
 
     /** Returns the exclusive end of the committed sequences. */
-    public long end() {
+    public long endSequence() {
         return end;
     }
 
@@ -30,8 +30,8 @@ public final class Watermark {
     }
 
     /** Transfers ownership to the next thread that advances the watermark. */
-    public void handOver() {
-        owner.handOver();
+    public void releaseOwnership() {
+        owner.releaseOwnership();
     }
 
     /** Sets the end after the bucket was reopened, while no reader runs. */

@@ -10,9 +10,9 @@ import java.io.IOException;
  *
  * <pre>
  * free space below      consequence
- * {@link #isShort}      the oldest segments move to cold storage, whatever their age
+ * {@link #isLowOnDiskSpace}      the oldest segments move to cold storage, whatever their age
  * the working space     bulk writers wait while the compressor or the archiver can free space
- * {@link #floorBytes}   bulk writers stop; the rest of the disk belongs to live appends
+ * {@link #minFreeBytes}   bulk writers stop; the rest of the disk belongs to live appends
  * </pre>
  *
  * @param totalBytes capacity of the volume; 0 if unknown
@@ -59,7 +59,7 @@ public record BulkWritePolicy(long totalBytes, long segmentSizeBytes) {
         if (canFreeSpace && leftBytes < workingBytes()) {
             return Decision.WAIT;
         }
-        return leftBytes < floorBytes() ? Decision.FULL : Decision.WRITE;
+        return leftBytes < minFreeBytes() ? Decision.FULL : Decision.WRITE;
     }
 
     /**
@@ -72,19 +72,21 @@ public record BulkWritePolicy(long totalBytes, long segmentSizeBytes) {
     }
 
     /** Returns the free space that bulk writers never use: the reserve, and at most a segment. */
-    public long floorBytes() {
+    public long minFreeBytes() {
         long liveBytes = Math.min(segmentSizeBytes, Math.max(MIN_LIVE_BYTES, totalBytes / 100));
         return RESERVED_BYTES + ALLOCATION_BYTES + liveBytes;
     }
 
     /** Returns true if segments should be compressed and archived without regard to their age. */
-    public boolean isShort(long usableBytes) {
+    public boolean isLowOnDiskSpace(long usableBytes) {
         return usableBytes < workingBytes() + headStartBytes();
     }
 
     /** Returns how many bytes should be on their way to cold storage; 0 unless space is short. */
     public long bytesToArchive(long usableBytes) {
-        return isShort(usableBytes) ? workingBytes() + 2 * headStartBytes() - usableBytes : 0;
+        return isLowOnDiskSpace(usableBytes)
+                ? workingBytes() + 2 * headStartBytes() - usableBytes
+                : 0;
     }
 
     long bytesToRewriteSegment() {
@@ -92,7 +94,7 @@ public record BulkWritePolicy(long totalBytes, long segmentSizeBytes) {
     }
 
     private long workingBytes() {
-        return floorBytes() + WORKING_SEGMENTS * segmentSizeBytes;
+        return minFreeBytes() + WORKING_SEGMENTS * segmentSizeBytes;
     }
 
     /** The archiver starts before writers wait, because a move frees its space with a delay. */

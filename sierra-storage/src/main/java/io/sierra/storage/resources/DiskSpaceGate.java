@@ -23,12 +23,12 @@ public final class DiskSpaceGate {
         void wake();
 
         /** Returns true if more space can be freed once the pending tombstones are applied. */
-        default boolean awaitsCompaction() {
+        default boolean isWaitingForCompaction() {
             return false;
         }
 
         /** Returns true if this reclaimer should move segments to cold storage, but cannot. */
-        default boolean cannotArchive() {
+        default boolean isArchivingBlocked() {
             return false;
         }
     }
@@ -57,20 +57,21 @@ public final class DiskSpaceGate {
     }
 
     /** Returns the number of segments, from which a reclaimer can tell that there are new ones. */
-    public long segments() {
+    public long segmentCount() {
         return segments.getAsLong();
     }
 
     /** Returns the progress of the copies that this store receives. */
-    public ReplicaCopyProgress copies() {
+    public ReplicaCopyProgress replicaCopyProgress() {
         return copies;
     }
 
     /** Decides on a bulk write, and wakes the reclaimers if space is short. */
     public Decision decide(long lengthBytes) {
-        BulkWritePolicy rule = rule();
+        BulkWritePolicy rule = policy();
         long usableBytes = usableBytes();
-        return rule.decide(usableBytes, lengthBytes, rule.isShort(usableBytes) && reclaim());
+        return rule.decide(
+                usableBytes, lengthBytes, rule.isLowOnDiskSpace(usableBytes) && reclaim());
     }
 
     /**
@@ -78,12 +79,13 @@ public final class DiskSpaceGate {
      *
      * @param isUrgent see {@link BulkWritePolicy#decideUrgent}
      */
-    public boolean admitCopy(long entries, long lengthBytes, boolean isUrgent) {
-        BulkWritePolicy rule = rule();
+    public boolean tryAdmitReplicaCopy(long entries, long lengthBytes, boolean isUrgent) {
+        BulkWritePolicy rule = policy();
         long usableBytes = usableBytes();
         boolean canFreeSpace =
-                rule.isShort(usableBytes)
-                        && (reclaim() || reclaimers.stream().anyMatch(Reclaimer::awaitsCompaction));
+                rule.isLowOnDiskSpace(usableBytes)
+                        && (reclaim()
+                                || reclaimers.stream().anyMatch(Reclaimer::isWaitingForCompaction));
         // Messages of all sizes pause alike, or the copy would creep on with the sender's probes.
         Decision decision = rule.decide(usableBytes, /* lengthBytes= */ 0, canFreeSpace);
         copies.onDecision(decision);
@@ -97,13 +99,13 @@ public final class DiskSpaceGate {
     }
 
     /** Returns true if cold storage is configured, but accepts no segments. */
-    public boolean cannotArchive() {
-        return reclaimers.stream().anyMatch(Reclaimer::cannotArchive);
+    public boolean isArchivingBlocked() {
+        return reclaimers.stream().anyMatch(Reclaimer::isArchivingBlocked);
     }
 
     /** Returns true if a segment can be rewritten without using the reserve. */
     public boolean canRewriteSegment() {
-        return usableBytes() >= rule().bytesToRewriteSegment();
+        return usableBytes() >= policy().bytesToRewriteSegment();
     }
 
     /** Wakes the reclaimers; returns true if any can free space. */
@@ -113,18 +115,18 @@ public final class DiskSpaceGate {
         return canFreeSpace;
     }
 
-    /** See {@link BulkWritePolicy#isShort}. */
-    public boolean isShort() {
-        return rule().isShort(usableBytes());
+    /** See {@link BulkWritePolicy#isLowOnDiskSpace}. */
+    public boolean isLowOnDiskSpace() {
+        return policy().isLowOnDiskSpace(usableBytes());
     }
 
     /** See {@link BulkWritePolicy#bytesToArchive}. */
     public long bytesToArchive() {
-        return rule().bytesToArchive(usableBytes());
+        return policy().bytesToArchive(usableBytes());
     }
 
     /** Returns the rule for the current size of the volume, which an operator may enlarge. */
-    public BulkWritePolicy rule() {
+    public BulkWritePolicy policy() {
         try {
             return BulkWritePolicy.of(device, segmentSizeBytes);
         } catch (IOException _) {

@@ -84,8 +84,8 @@ public final class HeapBudgetPlan {
         }
 
         /** Returns the limit of this share in this process. */
-        public long bytes() {
-            return CURRENT.bytes(this);
+        public long limitBytes() {
+            return CURRENT.limitBytes(this);
         }
     }
 
@@ -102,11 +102,11 @@ public final class HeapBudgetPlan {
     }
 
     /** Limits a share to the value of its setting. Call at startup. */
-    public void configure(Share share, long bytes) {
+    public void setLimit(Share share, long bytes) {
         settings.put(share, bytes);
     }
 
-    public long bytes(Share share) {
+    public long limitBytes(Share share) {
         return Math.min(ceilingBytes(share), settings.getOrDefault(share, Long.MAX_VALUE));
     }
 
@@ -115,16 +115,16 @@ public final class HeapBudgetPlan {
         long part = Math.min(heapBytes / share.divisor, share.maxBytes);
         long unreserved = Math.max(0, heapBytes - RESERVED_BYTES);
         return switch (share) {
-            case INDEXES -> part - bytes(Share.SELECTION_INDEX);
+            case INDEXES -> part - limitBytes(Share.SELECTION_INDEX);
             case CLIENTS -> Math.clamp(unreserved, heapBytes / MIN_CLIENTS_DIVISOR, part);
-            case STATE -> stateBytes(bytes(Share.CLIENTS));
+            case STATE -> serverStateLimitBytes(limitBytes(Share.CLIENTS));
             case READ_CACHE -> {
                 long budgeted = Math.min(heapBytes / 16 * BUDGETED_SIXTEENTHS, unreserved);
                 long taken =
-                        bytes(Share.INDEXES)
-                                + bytes(Share.SELECTION_INDEX)
-                                + bytes(Share.CLIENTS)
-                                + bytes(Share.STREAM_VERSIONS);
+                        limitBytes(Share.INDEXES)
+                                + limitBytes(Share.SELECTION_INDEX)
+                                + limitBytes(Share.CLIENTS)
+                                + limitBytes(Share.STREAM_VERSIONS);
                 yield Math.max(budgeted - taken, unreserved / MIN_READ_CACHE_DIVISOR);
             }
             default -> part;
@@ -132,7 +132,7 @@ public final class HeapBudgetPlan {
     }
 
     /** Returns the part of the clients' share that server state may take. */
-    public static long stateBytes(long clientBytes) {
+    public static long serverStateLimitBytes(long clientBytes) {
         return clientBytes / 2;
     }
 }

@@ -39,19 +39,19 @@ public final class ReadCacheBudget {
     }
 
     /** Registers an action that frees the cache. It runs on any thread, and must not block. */
-    public void onShrink(Runnable listener) {
+    public void addShrinkListener(Runnable listener) {
         listeners.add(listener);
     }
 
     /** Records that tombstones or deadlines use more heap, or less if the argument is negative. */
-    public void displace(long moreBytes) {
+    public void adjustReservedBytes(long moreBytes) {
         State old = state.getAndUpdate(current -> current.displace(moreBytes));
         if (old.displace(moreBytes).bytes < old.bytes) {
             listeners.forEach(Runnable::run);
         }
     }
 
-    public long bytes() {
+    public long capacityBytes() {
         return Objects.requireNonNull(state.get()).bytes;
     }
 }

@@ -18,8 +18,8 @@ public final class TombstoneHeapBudget {
     }
 
     /** Returns the tombstones' share of the heap. Tests lower it to exercise the files. */
-    public static long bytesOfHeap() {
-        return Long.getLong("sierra.tombstoneBytes", Share.TOMBSTONES.bytes());
+    public static long defaultLimitBytes() {
+        return Long.getLong("sierra.tombstoneBytes", Share.TOMBSTONES.limitBytes());
     }
 
     /** Returns the limit divided by the number of buckets. */
@@ -28,12 +28,12 @@ public final class TombstoneHeapBudget {
     }
 
     /** Records a bucket's current usage. */
-    public void set(int bucketId, long bytes) {
+    public void setUsage(int bucketId, long bytes) {
         onGrowth.accept(bytes - bytesByBucket.getAndSet(bucketId, bytes));
     }
 
     /** Returns true if the buckets together use at least this percentage of the limit. */
-    public boolean hasReached(int percent) {
+    public boolean hasReachedPercent(int percent) {
         long bytes = 0;
         for (int id = 0; id < bytesByBucket.length(); id++) {
             bytes += bytesByBucket.get(id);

@@ -27,19 +27,19 @@ public record CorruptRange(
             long endSequence) {}
 
     /** Returns the range for a corrupt segment header, or for a completely unreadable segment. */
-    public static CorruptRange atHead(SegmentId segment, String problem) {
+    public static CorruptRange ofSegmentHeader(SegmentId segment, String problem) {
         return new CorruptRange(
                 segment.segmentNumber(), 0, SegmentHeader.LENGTH_BYTES, problem, null);
     }
 
     /** Returns the header of the corrupt log entry, or null if its partition is unknown. */
-    public @Nullable Header entry() {
+    public @Nullable Header entryHeader() {
         return header != null && header.kind().isLogEntry() ? header : null;
     }
 
     /** Returns true if the range may have contained entries of the partition. */
-    public boolean mayHold(int partitionId) {
-        Header entry = entry();
+    public boolean mayContainPartition(int partitionId) {
+        Header entry = entryHeader();
         return entry == null || entry.partitionId() == partitionId;
     }
 }

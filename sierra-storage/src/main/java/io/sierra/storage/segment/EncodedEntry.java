@@ -12,7 +12,7 @@ import java.nio.ByteOrder;
  * fields, including the checksums, are valid only on the sending replica.
  */
 public final class EncodedEntry {
-    /** Placeholder for the first sequence of a range that {@link #isCut}. */
+    /** Placeholder for the first sequence of a range that {@link #isRangeSuffix}. */
     private static final long UNKNOWN_SEQUENCE = -1;
 
     /** Replaces the durable end, which the receivers of all releases overwrite. */
@@ -62,8 +62,8 @@ public final class EncodedEntry {
 
     /** Copies the reader's current entry, without the padding of a run. */
     public static EncodedEntry copyOf(FrameReader frame) {
-        if (frame.kind().isHole()) {
-            return ofHole(frame.kind(), frame.hole());
+        if (frame.kind().isGapMarker()) {
+            return ofHole(frame.kind(), frame.decodeRange());
         }
         ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
         frame.copyFrame(bytes);
@@ -71,12 +71,12 @@ public final class EncodedEntry {
     }
 
     /** Encodes a range of expired entries as a frame of minimal length. */
-    public static EncodedEntry ofGone(LostEntries run) {
+    public static EncodedEntry ofExpiredRange(LostEntries run) {
         return ofHole(FrameKind.GONE, run);
     }
 
     /** Encodes a range of lost entries as a frame of minimal length. */
-    public static EncodedEntry ofLost(LostEntries run) {
+    public static EncodedEntry ofLostRange(LostEntries run) {
         return ofHole(FrameKind.LOST, run);
     }
 
@@ -84,7 +84,8 @@ public final class EncodedEntry {
         int length = (int) run.lengthBytes();
         ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
         new FrameEncoder()
-                .encodeHole(kind, bytes, new FrameStamp(PLACEHOLDER_SEGMENT, 0, 0, 0), run, length);
+                .encodeGapMarker(
+                        kind, bytes, new FrameStamp(PLACEHOLDER_SEGMENT, 0, 0, 0), run, length);
         return new EncodedEntry(bytes.array());
     }
 
@@ -92,40 +93,41 @@ public final class EncodedEntry {
      * Returns the suffix of this range from {@code logIndex} on. The receiving log must fill in the
      * first sequence and the chain digest, which only it knows.
      */
-    public EncodedEntry from(long logIndex) {
+    public EncodedEntry suffixFrom(long logIndex) {
         if (kind() == FrameKind.LOST) { // the receiver needs the other fields of the whole range
-            LostEntries run = run();
-            return ofLost(
-                    run.from(logIndex, run.firstSequence(), run.chain())
+            LostEntries run = decodeRange();
+            return ofLostRange(
+                    run.suffixFrom(logIndex, run.firstSequence(), run.chain())
                             .withVersions(run.versions()));
         }
-        return ofGone(run().from(logIndex, UNKNOWN_SEQUENCE, /* newChain= */ 0));
+        return ofExpiredRange(
+                decodeRange().suffixFrom(logIndex, UNKNOWN_SEQUENCE, /* newChain= */ 0));
     }
 
-    /** Returns true if this entry is the suffix of an expired range; see {@link #from}. */
-    public boolean isCut() {
+    /** Returns true if this entry is the suffix of an expired range; see {@link #suffixFrom}. */
+    public boolean isRangeSuffix() {
         return firstSequence() == UNKNOWN_SEQUENCE;
     }
 
-    /** See {@link FrameReader#isLoss}. */
-    public boolean isLoss() {
-        return kind() == FrameKind.LOST && reader().isLoss();
+    /** See {@link FrameReader#isAcceptedLoss}. */
+    public boolean isAcceptedLoss() {
+        return kind() == FrameKind.LOST && reader().isAcceptedLoss();
     }
 
     /** Decodes the range of lost or expired entries that this frame stands for. */
-    public LostEntries run() {
-        return reader().hole();
+    public LostEntries decodeRange() {
+        return reader().decodeRange();
     }
 
     /** Returns a new reader that is positioned on this entry. */
     public FrameReader reader() {
         FrameReader reader =
                 new FrameReader(PLACEHOLDER_SEGMENT, "a log entry", MemorySegment.NULL);
-        reader.standAt(PLACEHOLDER_SEGMENT, MemorySegment.ofArray(frame()), 0);
+        reader.moveToUnverified(PLACEHOLDER_SEGMENT, MemorySegment.ofArray(frame()), 0);
         return reader;
     }
 
-    /** Returns a copy for which {@link #mayReuseVersions} is true. The mark is never stored. */
+    /** Returns a copy for which {@link #needsVersionCheck} is true. The mark is never stored. */
     public EncodedEntry withVersionCheck() {
         EncodedEntry copy = new EncodedEntry(frame().clone());
         LONG.set(copy.frame, FrameLayout.DURABLE_END_OFFSET, VERSION_CHECK);
@@ -133,7 +135,7 @@ public final class EncodedEntry {
     }
 
     /** Returns true if the sender has lost events, whose stream versions it may not know. */
-    public boolean mayReuseVersions() {
+    public boolean needsVersionCheck() {
         return (long) LONG.get(frame, FrameLayout.DURABLE_END_OFFSET) == VERSION_CHECK;
     }
 
@@ -161,7 +163,7 @@ public final class EncodedEntry {
 
     /** Returns the last log index that this frame covers; a lost or expired range has several. */
     public long lastLogIndex() {
-        return kind().isHole()
+        return kind().isGapMarker()
                 ? (long) LONG.get(frame, FrameLayout.TRANSACTION_ID_OFFSET)
                 : logIndex();
     }

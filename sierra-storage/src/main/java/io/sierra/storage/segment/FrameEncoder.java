@@ -51,7 +51,7 @@ public final class FrameEncoder {
     }
 
     /** Returns the size of a frame with an empty body. */
-    public static long lengthOfEmpty() {
+    public static long lengthOfEmptyFrame() {
         return FrameLayout.align(FrameLayout.HEADER_LENGTH);
     }
 
@@ -106,7 +106,8 @@ public final class FrameEncoder {
     }
 
     /** Encodes an entry without events, and returns its digest for the next entry's chain. */
-    public int encodeEntry(ByteBuffer buffer, FrameStamp stamp, LogEntry entry, byte[] body) {
+    public int encodeControlEntry(
+            ByteBuffer buffer, FrameStamp stamp, LogEntry entry, byte[] body) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH).put(body);
         return finish(buffer, start, stamp, entry);
@@ -118,7 +119,7 @@ public final class FrameEncoder {
     }
 
     /** Encodes a {@link FrameKind#REPLICAS} frame. */
-    public void encodeReplicas(
+    public void encodeReplicaStates(
             ByteBuffer buffer, FrameStamp stamp, Collection<ReplicaState> states) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH);
@@ -127,12 +128,12 @@ public final class FrameEncoder {
     }
 
     /** Returns the size of a {@link FrameKind#REPLICAS} frame with these states. */
-    public static long lengthOfReplicas(Collection<ReplicaState> states) {
+    public static long lengthOfReplicaStates(Collection<ReplicaState> states) {
         return lengthOfEntry(ReplicaState.lengthBytes(states));
     }
 
     /** Encodes a frame that only records how far the segment is durable. */
-    public void encodeDurableEnd(ByteBuffer buffer, FrameStamp stamp) {
+    public void encodeDurableEndMarker(ByteBuffer buffer, FrameStamp stamp) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH);
         finish(buffer, start, stamp, LogEntry.none(FrameKind.DURABLE_END));
@@ -168,7 +169,7 @@ public final class FrameEncoder {
      *
      * @param kind {@link FrameKind#LOST} or {@link FrameKind#GONE}
      */
-    public void encodeHole(
+    public void encodeGapMarker(
             FrameKind kind,
             ByteBuffer buffer,
             FrameStamp stamp,
@@ -193,7 +194,7 @@ public final class FrameEncoder {
      * Encodes the header of a filler that is longer than any file. Readers see it as truncated,
      * which marks the rest of the log as unknown.
      */
-    public void encodeUnknownEnd(ByteBuffer buffer, FrameStamp stamp) {
+    public void encodeUnknownEndMarker(ByteBuffer buffer, FrameStamp stamp) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH);
         putFields(UNKNOWN_LENGTH, stamp, LogEntry.none(FrameKind.FILLER));
@@ -202,7 +203,7 @@ public final class FrameEncoder {
     }
 
     /** Updates the stamp and checksums of the frame at {@code start} for a new location. */
-    public void restamp(ByteBuffer buffer, int start, FrameStamp stamp) {
+    public void updateStampAndChecksums(ByteBuffer buffer, int start, FrameStamp stamp) {
         buffer.get(start, header);
         LONG.set(header, FrameLayout.DURABLE_END_OFFSET, stamp.durableEnd());
         LONG.set(header, FrameLayout.WATERMARK_OFFSET, stamp.watermark());

@@ -22,7 +22,7 @@ public final class FrameEraser {
     private final FrameEncoder encoder = new FrameEncoder();
 
     /** Copies the reader's frame, erasing matching events and also flagging expired ones. */
-    public int putWithout(
+    public int writeErased(
             FrameReader frame,
             Predicate<FrameReader> isErased,
             Predicate<FrameReader> isExpired,
@@ -65,16 +65,16 @@ public final class FrameEraser {
         target.putShort(start + FrameLayout.KIND_OFFSET, (short) FrameKind.ERASED.code())
                 .putInt(start + FrameLayout.SALT_OFFSET, digest)
                 .putInt(start + FrameLayout.LENGTH_OFFSET, length);
-        encoder.restamp(target, start, stamp);
+        encoder.updateStampAndChecksums(target, start, stamp);
         FrameEncoder.putZeros(target, start + (int) FrameLayout.align(length));
         return contentEnd;
     }
 
     /** Returns the reader's entry without the matching events' contents, and without padding. */
-    public EncodedEntry copyWithout(
+    public EncodedEntry copyErased(
             FrameReader frame, Predicate<FrameReader> isErased, Predicate<FrameReader> isExpired) {
         ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
-        putWithout(
+        writeErased(
                 frame,
                 isErased,
                 isExpired,
@@ -85,19 +85,19 @@ public final class FrameEraser {
     }
 
     /** Copies a segment's checkpoint frame, and sets its time of last erasure. */
-    public void putCheckpoint(
+    public void writeCheckpoint(
             FrameReader frame, long erasedNanos, ByteBuffer target, FrameStamp stamp) {
         int start = target.position();
         frame.copyFrame(target);
         target.putLong(start + FrameLayout.TRANSACTION_ID_OFFSET + Long.BYTES, erasedNanos);
-        encoder.restamp(target, start, stamp);
+        encoder.updateStampAndChecksums(target, start, stamp);
     }
 
     /**
      * Copies a checkpoint or replicas frame as if the logs of some partitions were empty. Promises
      * remain.
      */
-    public void putWithoutLogs(
+    public void writeWithoutPartitions(
             FrameReader frame,
             Set<Integer> partitionIds,
             long erasedNanos,
@@ -108,7 +108,7 @@ public final class FrameEraser {
         // The frames of older releases lack the watermarks at the end, which are removed again.
         ByteBuffer body = ByteBuffer.allocate(2 * bodyLength).order(ByteOrder.LITTLE_ENDIAN);
         if (frame.kind() == FrameKind.CHECKPOINT) {
-            putCheckpoint(frame, erasedNanos, target, stamp);
+            writeCheckpoint(frame, erasedNanos, target, stamp);
             SegmentCheckpoint.encode(
                     body,
                     frame.checkpoint().stream()
@@ -118,7 +118,7 @@ public final class FrameEraser {
             frame.copyFrame(target);
             ReplicaState.encode(
                     body,
-                    frame.replicas().stream()
+                    frame.replicaStates().stream()
                             .map(state ->
                                     partitionIds.contains(state.partitionId())
                                             ? state.withoutLog()
@@ -126,6 +126,6 @@ public final class FrameEraser {
                             .toList());
         }
         target.put(start + FrameLayout.HEADER_LENGTH, body.array(), 0, bodyLength);
-        encoder.restamp(target, start, stamp);
+        encoder.updateStampAndChecksums(target, start, stamp);
     }
 }

@@ -37,11 +37,11 @@ public enum FrameKind {
 
     /** Returns true if such frames are log entries, with a log index and a chain digest. */
     public boolean isLogEntry() {
-        return hasEvents() || this == TERM_START || isHole() || this == CONFIGURATION;
+        return hasEvents() || this == TERM_START || isGapMarker() || this == CONFIGURATION;
     }
 
     /** Returns true if such frames are markers for lost or expired entries. */
-    public boolean isHole() {
+    public boolean isGapMarker() {
         return this == LOST || this == GONE;
     }
 

@@ -53,7 +53,7 @@ public final class FrameReader {
         /** Header and body are intact. */
         VALID,
         /** The header is intact, but the body is corrupt. */
-        DAMAGED_BODY,
+        CORRUPT_BODY,
         /** There is no frame, or its header is corrupt. */
         NO_FRAME
     }
@@ -149,18 +149,18 @@ public final class FrameReader {
      * Switches to one extent of a packed segment. The bytes after the extent are implicitly zero,
      * so a frame that ends in zeros may extend beyond it.
      */
-    public void wrapPiece(MemorySegment piece, long fileOffset) {
+    public void wrapExtent(MemorySegment piece, long fileOffset) {
         wrapPart(piece, fileOffset);
         hasImplicitZeros = true;
     }
 
     /** Makes this reader fetch the pages of a mapped file before reading them. */
-    public void fetchFrom(PagePreloader pages) {
+    public void setPagePreloader(PagePreloader pages) {
         slowPages = pages;
     }
 
     /** Returns the file name for use in messages. */
-    public String file() {
+    public String fileName() {
         return file;
     }
 
@@ -226,7 +226,7 @@ public final class FrameReader {
     }
 
     /** Moves to an offset, and validates the frame there. */
-    public Verdict look(long fileOffset) {
+    public Verdict validateAt(long fileOffset) {
         return lookAtHeader(fileOffset) < 0 ? Verdict.NO_FRAME : lookAtBody();
     }
 
@@ -235,7 +235,7 @@ public final class FrameReader {
         if (!viewBody()) {
             return Verdict.NO_FRAME;
         }
-        return bodyChecksum() == storedBodyChecksum() ? Verdict.VALID : Verdict.DAMAGED_BODY;
+        return bodyChecksum() == storedBodyChecksum() ? Verdict.VALID : Verdict.CORRUPT_BODY;
     }
 
     /** Makes {@link #view} include the body; returns false if the file ends within the body. */
@@ -267,7 +267,7 @@ public final class FrameReader {
      * entry. A writer always allocates space for one more frame after an entry, and a clean
      * shutdown writes a durable-end frame there before it shortens the file.
      */
-    public CorruptSegmentException cutOff(long fileOffset) {
+    public CorruptSegmentException truncatedFileError(long fileOffset) {
         if (lookAtHeader(fileOffset) >= 0 && kind() == FrameKind.FILLER) {
             return new CorruptSegmentException(
                     file,
@@ -322,7 +322,7 @@ public final class FrameReader {
         viewStart = start;
     }
 
-    /** Creates the exception for a frame whose body {@link #look} found to be corrupt. */
+    /** Creates the exception for a frame whose body {@link #validateAt} found to be corrupt. */
     CorruptSegmentException corruptBodyError(long fileOffset) {
         seek(fileOffset);
         return new CorruptSegmentException(
@@ -333,7 +333,7 @@ public final class FrameReader {
                 Integer.toHexString(bodyChecksum()));
     }
 
-    /** Creates the exception for an offset at which {@link #look} found no frame. */
+    /** Creates the exception for an offset at which {@link #validateAt} found no frame. */
     CorruptSegmentException noFrameError(long fileOffset) {
         seek(fileOffset);
         if (frame + FrameLayout.HEADER_LENGTH > data.byteSize()) {
@@ -389,18 +389,18 @@ public final class FrameReader {
 
     /** Returns the last log index that the frame covers; a lost or expired range has several. */
     public long lastLogIndex() {
-        return kind().isHole() ? transactionIdMostSignificantBits() : logIndex();
+        return kind().isGapMarker() ? transactionIdMostSignificantBits() : logIndex();
     }
 
     /** Returns the exclusive end of the sequences that the frame's events or marker cover. */
     public long endSequence() {
-        return kind().isHole()
+        return kind().isGapMarker()
                 ? transactionIdLeastSignificantBits()
                 : firstSequence() + eventCount();
     }
 
-    /** Returns the stream versions listed in a {@linkplain FrameKind#isHole marker frame}. */
-    public List<LostEntries.Versions> lostVersions() {
+    /** Returns the stream versions listed in a {@linkplain FrameKind#isGapMarker marker frame}. */
+    public List<LostEntries.Versions> lostStreamVersions() {
         // A packed file does not store a body that is all zeros.
         long stored = Math.min(lengthBytes(), data.byteSize() - frame);
         return LostEntries.decodeBody(
@@ -408,18 +408,18 @@ public final class FrameReader {
     }
 
     /** Returns true if this frame is a {@link SequenceJump}. */
-    public boolean isJump() {
+    public boolean isSequenceJump() {
         return kind() == FrameKind.LOST
-                && SequenceJump.isMarked(firstSequence(), endSequence(), lostVersions());
+                && SequenceJump.isJumpMarker(firstSequence(), endSequence(), lostStreamVersions());
     }
 
     /** Returns true if this frame records an accepted data loss. */
-    public boolean isLoss() {
-        return kind() == FrameKind.LOST && !isJump();
+    public boolean isAcceptedLoss() {
+        return kind() == FrameKind.LOST && !isSequenceJump();
     }
 
-    /** Returns the entries that a {@linkplain FrameKind#isHole marker frame} replaces. */
-    public LostEntries hole() {
+    /** Returns the entries that a {@linkplain FrameKind#isGapMarker marker frame} replaces. */
+    public LostEntries decodeRange() {
         return new LostEntries(
                 partitionId(),
                 logIndex(),
@@ -427,9 +427,9 @@ public final class FrameReader {
                 term(),
                 firstSequence(),
                 endSequence(),
-                chain(),
+                chainDigest(),
                 digest(),
-                lostVersions());
+                lostStreamVersions());
     }
 
     /** Returns the term of the leader that created the entry. */
@@ -442,12 +442,12 @@ public final class FrameReader {
     }
 
     /** Returns the digest of the partition's previous entry. */
-    public int chain() {
+    public int chainDigest() {
         return intAt(FrameLayout.CHAIN_OFFSET);
     }
 
     /** Returns the offset up to which the segment was durable when the frame was written. */
-    public long durableEnd() {
+    public long durableEndOffset() {
         return longAt(FrameLayout.DURABLE_END_OFFSET);
     }
 
@@ -490,7 +490,7 @@ public final class FrameReader {
 
     /** Returns this entry's digest, which the partition's next entry stores as its chain. */
     public int digest() {
-        if (kind().isHole()) {
+        if (kind().isGapMarker()) {
             return (int) partitionKeyMostSignificantBits();
         }
         if (kind() == FrameKind.ERASED) {
@@ -515,7 +515,7 @@ public final class FrameReader {
     }
 
     /** Decodes the body of a {@link FrameKind#REPLICAS} frame. */
-    public List<ReplicaState> replicas() {
+    public List<ReplicaState> replicaStates() {
         return ReplicaState.decode(body());
     }
 
@@ -527,7 +527,7 @@ public final class FrameReader {
     }
 
     /** Moves to the newly encoded or decoded frame in {@code part}, without verifying it. */
-    public void standAt(SegmentId newSegment, MemorySegment part, long fileOffset) {
+    public void moveToUnverified(SegmentId newSegment, MemorySegment part, long fileOffset) {
         segment = newSegment;
         wrapPart(part, fileOffset);
         seek(fileOffset);
@@ -535,12 +535,12 @@ public final class FrameReader {
     }
 
     /** For a checkpoint frame, returns the length of the uncommitted entries carried over. */
-    public long carriedBytes() {
+    public long carriedOverBytes() {
         return transactionIdMostSignificantBits();
     }
 
     /** For a checkpoint frame, returns the time of the segment's last erasure, or 0. */
-    public long erasedNanos() {
+    public long lastCompactionNanos() {
         return transactionIdLeastSignificantBits();
     }
 
@@ -557,7 +557,7 @@ public final class FrameReader {
         long length =
                 switch (kind()) {
                     case FILLER -> FrameLayout.HEADER_LENGTH;
-                    case GONE, LOST -> Math.min(hole().lengthBytes(), lengthBytes());
+                    case GONE, LOST -> Math.min(decodeRange().lengthBytes(), lengthBytes());
                     case ERASED -> {
                         moveToEvent(eventCount() - 1);
                         yield eventEndInFrame();
@@ -863,7 +863,7 @@ public final class FrameReader {
         long body = frame + FrameLayout.HEADER_LENGTH;
         long end = Math.min(frame + lengthBytes(), data.byteSize());
         // The header's pages have already been fetched.
-        long nextPage = MappedPageGuard.startOfPage(data, body);
+        long nextPage = MappedPageGuard.alignUpToPage(data, body);
         if (nextPage < end) {
             fetch(nextPage, end);
         }

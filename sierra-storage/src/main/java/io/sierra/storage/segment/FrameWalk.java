@@ -39,7 +39,7 @@ public final class FrameWalk implements AutoCloseable {
     /** Exclusive end of the last frame if it was a log entry; otherwise -1. */
     private long entryEnd = -1;
 
-    private @Nullable CorruptRange damage;
+    private @Nullable CorruptRange corruption;
     private boolean hasEnded;
     private boolean hasTornTail;
     private boolean hasLostItsEnd;
@@ -61,23 +61,23 @@ public final class FrameWalk implements AutoCloseable {
     }
 
     /** Creates a walk over a bucket's newest segment, which may end in a torn write. */
-    public static FrameWalk ofNewest(ValidFrameFinder search) {
+    public static FrameWalk ofNewestSegment(ValidFrameFinder search) {
         return new FrameWalk(search, FileKind.NEWEST, UNKNOWN_END);
     }
 
     /** Creates a walk over a copy of any segment, which may be incomplete. */
-    public static FrameWalk ofCopy(ValidFrameFinder search) {
+    public static FrameWalk ofSegmentCopy(ValidFrameFinder search) {
         return new FrameWalk(search, FileKind.COPY, UNKNOWN_END);
     }
 
     /** Makes the walk continue with the frame at the given offset. */
-    public FrameWalk from(long fileOffset) {
+    public FrameWalk startingAt(long fileOffset) {
         offset = fileOffset;
         return this;
     }
 
     /**
-     * Advances to the next {@link #frame} or {@link #damage}; returns false at the end.
+     * Advances to the next {@link #frame} or {@link #corruption}; returns false at the end.
      *
      * @throws IOException if the file cannot be read at all, but not for corrupt contents
      */
@@ -85,7 +85,7 @@ public final class FrameWalk implements AutoCloseable {
         if (isAtEnd()) {
             return false;
         }
-        Verdict verdict = search.look(offset);
+        Verdict verdict = search.validateAt(offset);
         if (verdict == Verdict.VALID) {
             return acceptFrame();
         }
@@ -96,7 +96,7 @@ public final class FrameWalk implements AutoCloseable {
 
     /** Advances and returns true if the next frame is valid; otherwise does not move. */
     public boolean nextIfValid() throws IOException {
-        return !isAtEnd() && search.look(offset) == Verdict.VALID && acceptFrame();
+        return !isAtEnd() && search.validateAt(offset) == Verdict.VALID && acceptFrame();
     }
 
     /** Advances to the next valid frame, skipping corruption; returns false if there is none. */
@@ -104,7 +104,7 @@ public final class FrameWalk implements AutoCloseable {
         if (nextIfValid()) {
             return true;
         }
-        offset = isAtEnd() ? -1 : search.nextValid(offset);
+        offset = isAtEnd() ? -1 : search.nextValidOffset(offset);
         hasEnded = offset < 0;
         return nextIfValid();
     }
@@ -114,7 +114,7 @@ public final class FrameWalk implements AutoCloseable {
     }
 
     private boolean acceptFrame() {
-        damage = null;
+        corruption = null;
         offset = frame.nextFileOffset();
         entryEnd = frame.kind().isLogEntry() ? offset : -1;
         return true;
@@ -124,33 +124,33 @@ public final class FrameWalk implements AutoCloseable {
         if (verdict == Verdict.NO_FRAME && dataEnd == UNKNOWN_END && search.isZeroFrom(offset)) {
             return end();
         }
-        long next = search.damageEnd(verdict);
+        long next = search.corruptionEndOffset(verdict);
         long last = dataEnd == UNKNOWN_END ? FrameLayout.align(search.lengthBytes()) : dataEnd;
         return reportCorruption(next < 0 ? last : Math.min(next, last));
     }
 
     private boolean onProblemInNewest(Verdict verdict) throws IOException {
-        long after = search.after(verdict);
+        long after = search.resumeOffset(verdict);
         if (offset < knownValid && offset < largestDurableEnd) {
             // An earlier read proved this offset durable, so it cannot be a write in progress.
-            return reportCorruption(verdict == Verdict.DAMAGED_BODY ? after : knownValid);
+            return reportCorruption(verdict == Verdict.CORRUPT_BODY ? after : knownValid);
         }
         if (search.isZeroFrom(offset) && !search.isFrameExpectedAt(offset)) {
             // The rest of the file was zeros when read. A writer may have appended in the meantime,
             // but rereading would only chase the writer.
             return endsWithEntry() ? reportCorruptTail() : end();
         }
-        long next = search.nextValid(after);
+        long next = search.nextValidOffset(after);
         if (next >= 0 && largestDurableEnd < 0) {
-            largestDurableEnd = search.largestDurableEnd(next); // valid for later offsets too
+            largestDurableEnd = search.maxDurableEndOffset(next); // valid for later offsets too
         }
         if (!search.isQuiet()) {
-            search.forget(); // reread: a concurrent write may have completed
+            search.invalidate(); // reread: a concurrent write may have completed
             if (nextIfValid()) {
                 return true;
             }
         }
-        return switch (search.interruptionAt(offset, verdict, next, largestDurableEnd)) {
+        return switch (search.classifyInvalidFrame(offset, verdict, next, largestDurableEnd)) {
             case END -> end();
             case TORN_TAIL -> {
                 hasTornTail = true;
@@ -160,14 +160,15 @@ public final class FrameWalk implements AutoCloseable {
             case CORRUPTION -> {
                 knownValid = next;
                 // Another partition's frame may be corrupt right after this corrupt body.
-                yield reportCorruption(verdict == Verdict.DAMAGED_BODY ? after : next);
+                yield reportCorruption(verdict == Verdict.CORRUPT_BODY ? after : next);
             }
         };
     }
 
     /**
-     * Returns true if the file was truncated right after an entry (see {@link FrameReader#cutOff}),
-     * or within the next frame's checksums, which may start with 0.
+     * Returns true if the file was truncated right after an entry (see {@link
+     * FrameReader#truncatedFileError}), or within the next frame's checksums, which may start with
+     * 0.
      */
     private boolean endsWithEntry() throws IOException {
         return fileKind == FileKind.NEWEST
@@ -188,9 +189,11 @@ public final class FrameWalk implements AutoCloseable {
 
     private boolean reportCorruption(long end) throws IOException {
         CorruptSegmentException problem =
-                endsWithEntry() ? frame.cutOff(offset) : search.problemAt(offset, end);
+                endsWithEntry()
+                        ? frame.truncatedFileError(offset)
+                        : search.corruptionErrorAt(offset, end);
         CorruptRange.Header header =
-                search.look(offset) == Verdict.DAMAGED_BODY
+                search.validateAt(offset) == Verdict.CORRUPT_BODY
                         ? new CorruptRange.Header(
                                 frame.kind(),
                                 frame.partitionId(),
@@ -198,7 +201,7 @@ public final class FrameWalk implements AutoCloseable {
                                 frame.firstSequence(),
                                 frame.endSequence())
                         : null;
-        damage =
+        corruption =
                 new CorruptRange(
                         frame.segment().segmentNumber(),
                         offset,
@@ -215,8 +218,8 @@ public final class FrameWalk implements AutoCloseable {
     }
 
     /** Returns the corrupt range that the last step found, or null if it found a valid frame. */
-    public @Nullable CorruptRange damage() {
-        return damage;
+    public @Nullable CorruptRange corruptRange() {
+        return corruption;
     }
 
     /** Returns the offset of the next frame or, after the last step, the end of all frames. */
@@ -230,11 +233,11 @@ public final class FrameWalk implements AutoCloseable {
     }
 
     /** Returns true if the last corruption reaches the file's end, so the log end is unknown. */
-    public boolean hasLostItsEnd() {
+    public boolean hasUnknownLogEnd() {
         return hasLostItsEnd;
     }
 
-    public ValidFrameFinder search() {
+    public ValidFrameFinder frameFinder() {
         return search;
     }
 

@@ -72,7 +72,7 @@ public record LostEntries(
     }
 
     /** Returns the suffix of this range that continues a log at the given position. */
-    public LostEntries from(long newLogIndex, long newFirstSequence, int newChain) {
+    public LostEntries suffixFrom(long newLogIndex, long newFirstSequence, int newChain) {
         return new LostEntries(
                 partitionId,
                 newLogIndex,
@@ -86,7 +86,7 @@ public record LostEntries(
     }
 
     /** Returns this range with another end. */
-    public LostEntries upTo(long newLastLogIndex, long newEndSequence, int newDigest) {
+    public LostEntries withEnd(long newLastLogIndex, long newEndSequence, int newDigest) {
         return new LostEntries(
                 partitionId,
                 logIndex,
@@ -100,7 +100,7 @@ public record LostEntries(
     }
 
     /** Returns true if no entry followed the loss, so that the repair had to guess its end. */
-    public boolean hasGuessedEnd() {
+    public boolean hasEstimatedEnd() {
         return digest == chain;
     }
 
@@ -112,7 +112,7 @@ public record LostEntries(
     }
 
     /** Returns how many of the version ranges fit into a frame of the given length. */
-    public int versionsThatFit(long lengthBytes) {
+    public int maxVersionRanges(long lengthBytes) {
         return Math.clamp(
                 (lengthBytes - FrameLayout.HEADER_LENGTH - COUNT_LENGTH) / VERSIONS_LENGTH,
                 0,
@@ -120,7 +120,7 @@ public record LostEntries(
     }
 
     /** Returns the number of lost sequences or lost log indexes, whichever is larger. */
-    public long numbers() {
+    public long lostCount() {
         return Math.max(endSequence - firstSequence, lastLogIndex + 1 - logIndex);
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
 public record LostEventRange(
         long firstSequence, long endSequence, List<LostEntries.Versions> versions) {
     /** Returns true if the range is a {@link SequenceJump}, in which no event was lost. */
-    public boolean isJump() {
-        return SequenceJump.isMarked(firstSequence, endSequence, versions);
+    public boolean isSequenceJump() {
+        return SequenceJump.isJumpMarker(firstSequence, endSequence, versions);
     }
 }

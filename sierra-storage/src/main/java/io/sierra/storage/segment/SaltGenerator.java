@@ -27,7 +27,7 @@ public final class SaltGenerator {
      * Returns a private random source for one store. The JVM's default source has shared state,
      * which an OutOfMemoryError during a draw can corrupt for the life of the process.
      */
-    public static SecureRandom newSource() {
+    public static SecureRandom newSecureRandom() {
         SecureRandom shared = new SecureRandom();
         try {
             SecureRandom own = SecureRandom.getInstance("SHA1PRNG");

@@ -22,7 +22,7 @@ public final class SegmentCheckpoint {
 
     private SegmentCheckpoint() {}
 
-    /** A partition's log end. A {@code damaged} partition stays offline in later segments. */
+    /** A partition's log end. A {@code corrupted} partition stays offline in later segments. */
     public record Position(
             int partitionId,
             int digest,
@@ -30,27 +30,27 @@ public final class SegmentCheckpoint {
             long lastTerm,
             long nextSequence,
             long watermark,
-            boolean damaged) {
+            boolean corrupted) {
         /** Derives the position before an entry from that entry; the term is an upper bound. */
         public static Position before(FrameReader entry) {
             return new Position(
                     entry.partitionId(),
-                    entry.chain(),
+                    entry.chainDigest(),
                     entry.logIndex() - 1,
                     entry.term(),
                     entry.firstSequence(),
                     /* watermark= */ entry.firstSequence(),
-                    /* damaged= */ false);
+                    /* corrupted= */ false);
         }
 
         /** Returns the position of an empty partition, which no checkpoint lists. */
-        public static Position none(int partitionId) {
-            return new Position(partitionId, 0, 0, 0, 0, 0, /* damaged= */ false);
+        public static Position empty(int partitionId) {
+            return new Position(partitionId, 0, 0, 0, 0, 0, /* corrupted= */ false);
         }
     }
 
     /** Returns the total number of sequences before the given positions. */
-    public static long events(Collection<Position> positions) {
+    public static long sequenceCount(Collection<Position> positions) {
         return positions.stream().mapToLong(Position::nextSequence).sum();
     }
 
@@ -67,7 +67,7 @@ public final class SegmentCheckpoint {
                     .putLong(position.lastTerm())
                     .putLong(position.nextSequence())
                     .putLong(position.watermark())
-                    .putInt(position.damaged() ? 1 : 0);
+                    .putInt(position.corrupted() ? 1 : 0);
         }
     }
 

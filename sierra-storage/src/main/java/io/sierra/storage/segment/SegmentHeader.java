@@ -65,14 +65,15 @@ public record SegmentHeader(
      * Returns a copy that includes the sequences of jumps, so that a repair can bound the loss of
      * their frames.
      */
-    public SegmentHeader withJumps(long sequences) {
+    public SegmentHeader withSkippedSequences(long sequences) {
         return withLossAcceptedAt(lossAcceptedNanos, sequences);
     }
 
     /** Returns a copy that includes the losses of a segment copy from which frames are restored. */
     public SegmentHeader withLossesOf(SegmentHeader copy) {
         if (copy.lossAcceptedNanos == lossAcceptedNanos) {
-            return withJumps(Math.max(0, copy.lostNumbers - lostNumbers)); // the losses are counted
+            return withSkippedSequences(
+                    Math.max(0, copy.lostNumbers - lostNumbers)); // the losses are counted
         }
         // Change the timestamp, or a backup would mistake an older copy for this version.
         long now = Math.max(lossAcceptedNanos + 1, copy.lossAcceptedNanos);
@@ -80,7 +81,7 @@ public record SegmentHeader(
     }
 
     /** Returns true if a repair has accepted a loss in this segment. */
-    public boolean isOfAcceptedLoss() {
+    public boolean hasAcceptedLoss() {
         return lossAcceptedNanos != 0;
     }
 
@@ -125,7 +126,7 @@ public record SegmentHeader(
             throws IOException {
         try (DeviceFile file = device.openForReading(segment.dataFile())) {
             SegmentHeader header = read(file, segment);
-            if (!header.isOfStore(storeId)) {
+            if (!header.belongsToStore(storeId)) {
                 throw new CorruptSegmentException(
                         file.name(), 0, "store id", storeId, "the id of another store");
             }
@@ -187,7 +188,7 @@ public record SegmentHeader(
     }
 
     /** Returns true if the segment belongs to the store with this id. */
-    public boolean isOfStore(UUID storeId) {
+    public boolean belongsToStore(UUID storeId) {
         return storeIdMostSignificantBits == storeId.getMostSignificantBits()
                 && storeIdLeastSignificantBits == storeId.getLeastSignificantBits();
     }

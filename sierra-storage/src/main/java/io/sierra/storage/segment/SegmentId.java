@@ -47,7 +47,7 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
      * Parses a segment directory name; returns -1 if it is invalid. Avoids a regular expression,
      * because startup calls this for every segment.
      */
-    public static int numberOf(String directoryName) {
+    public static int parseDirectoryName(String directoryName) {
         if (directoryName.length() != SEGMENT_DIGITS) {
             return -1;
         }
@@ -63,9 +63,11 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
     }
 
     /** Returns the number of the first segment whose data file a path or message names, or -1. */
-    public static int numberInText(String text) {
+    public static int findSegmentNumberIn(String text) {
         int end = text.indexOf("data.evts") - 1;
-        return end < SEGMENT_DIGITS ? -1 : numberOf(text.substring(end - SEGMENT_DIGITS, end));
+        return end < SEGMENT_DIGITS
+                ? -1
+                : parseDirectoryName(text.substring(end - SEGMENT_DIGITS, end));
     }
 
     public String directory() {

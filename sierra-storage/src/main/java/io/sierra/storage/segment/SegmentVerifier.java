@@ -21,13 +21,13 @@ public final class SegmentVerifier {
     public static List<String> verify(
             Device device, String path, SegmentId segment, String name, long lengthBytes)
             throws IOException {
-        List<String> damages = new ArrayList<>();
-        checkHeader(device, path, segment, name).ifPresent(damages::add);
+        List<String> corruptions = new ArrayList<>();
+        checkHeader(device, path, segment, name).ifPresent(corruptions::add);
         checkFrames(
                 new ValidFrameFinder(segment, name, new FileWindow(open(device, path))),
                 lengthBytes,
-                damages);
-        return damages;
+                corruptions);
+        return corruptions;
     }
 
     /**
@@ -36,23 +36,24 @@ public final class SegmentVerifier {
     public static List<String> verifyOnDisk(Device device, SegmentId segment, long lengthBytes)
             throws IOException {
         String path = segment.dataFile();
-        List<String> damages = new ArrayList<>();
-        checkHeader(device, path, segment, path).ifPresent(damages::add);
+        List<String> corruptions = new ArrayList<>();
+        checkHeader(device, path, segment, path).ifPresent(corruptions::add);
         checkFrames(
                 new ValidFrameFinder(
                         segment, path, new FileWindow(device.openUncachedForReading(path))),
                 lengthBytes,
-                damages);
-        return damages;
+                corruptions);
+        return corruptions;
     }
 
-    private static void checkFrames(ValidFrameFinder search, long lengthBytes, List<String> damages)
+    private static void checkFrames(
+            ValidFrameFinder search, long lengthBytes, List<String> corruptions)
             throws IOException {
         try (FrameWalk frames = FrameWalk.upTo(search, lengthBytes)) {
-            while (damages.size() < MAX_REPORTED_PROBLEMS && frames.next()) {
-                CorruptRange damage = frames.damage();
-                if (damage != null) {
-                    damages.add(damage.problem());
+            while (corruptions.size() < MAX_REPORTED_PROBLEMS && frames.next()) {
+                CorruptRange corruption = frames.corruptRange();
+                if (corruption != null) {
+                    corruptions.add(corruption.problem());
                 }
             }
         }
@@ -60,7 +61,7 @@ public final class SegmentVerifier {
 
     /** Opens a segment file that may be packed even though it has a temporary name. */
     private static DeviceFile open(Device device, String path) throws IOException {
-        return PackedSegmentFile.of(device.openForReading(path));
+        return PackedSegmentFile.wrapIfPacked(device.openForReading(path));
     }
 
     private static Optional<String> checkHeader(

@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
  * this range, so a consumer's position shows whether it has read any of them.
  *
  * <p>A jump is stored as a {@link FrameKind#LOST} frame whose only version range is a {@link
- * #marker}. Replication and backups copy the marker like any lost version, also in releases that
- * know no jumps. The marker depends on the frame's range, so it does not apply to an accepted loss
- * that includes the jump.
+ * #markerVersions}. Replication and backups copy the marker like any lost version, also in releases
+ * that know no jumps. The marker depends on the frame's range, so it does not apply to an accepted
+ * loss that includes the jump.
  *
  * @param firstSequence the end of the restored events
  * @param endSequence the sequence of the first event after the restore
@@ -33,28 +33,32 @@ public record SequenceJump(long firstSequence, long endSequence) {
      *
      * @param age the time since the recovery point
      */
-    public static SequenceJump after(long restoredEnd, Duration age) {
+    public static SequenceJump forRestore(long restoredEnd, Duration age) {
         long micros = Math.max(0, TimeUnit.MICROSECONDS.convert(age));
         return new SequenceJump(restoredEnd, restoredEnd + MIN_LENGTH + micros);
     }
 
     /** Returns true if a LOST frame with these fields is a jump, and not an accepted loss. */
-    public static boolean isMarked(long firstSequence, long endSequence, List<Versions> versions) {
+    public static boolean isJumpMarker(
+            long firstSequence, long endSequence, List<Versions> versions) {
         if (versions.size() != 1) {
             return false;
         }
         int partitionId = (int) (versions.getFirst().keyLow() & PARTITION_MASK);
         return versions.getFirst()
-                .equals(new SequenceJump(firstSequence, endSequence).marker(partitionId));
+                .equals(new SequenceJump(firstSequence, endSequence).markerVersions(partitionId));
     }
 
-    /** Returns true if a key in a stream index belongs to a {@link #marker}, not to a stream. */
+    /**
+     * Returns true if a key in a stream index belongs to a {@link #markerVersions}, not to a
+     * stream.
+     */
     public static boolean isMarkerKey(long keyLow) {
         return (keyLow & ~PARTITION_MASK) == MARKER_PREFIX;
     }
 
     /** Returns version 0 of a stream key that is unique to this jump of a partition. */
-    public Versions marker(int partitionId) {
+    public Versions markerVersions(int partitionId) {
         long keyLow = MARKER_PREFIX | partitionId;
         long keyHigh =
                 ((keyLow * GOLDEN_RATIO + firstSequence) * GOLDEN_RATIO + endSequence)

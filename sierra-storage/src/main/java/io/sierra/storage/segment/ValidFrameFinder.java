@@ -39,7 +39,10 @@ public final class ValidFrameFinder implements AutoCloseable {
     /** The window generation that {@link #frame} currently wraps. */
     private int wrappedGeneration;
 
-    /** Start of the last {@link #nextValid} search, whose result is cached in {@link #foundAt}. */
+    /**
+     * Start of the last {@link #nextValidOffset} search, whose result is cached in {@link
+     * #foundAt}.
+     */
     private long searchedFrom = Long.MAX_VALUE;
 
     /** Result of the last search; {@link #NOT_FOUND} if no valid frame follows. */
@@ -57,7 +60,7 @@ public final class ValidFrameFinder implements AutoCloseable {
     }
 
     /** Creates a search over a file without a writer, so trailing zeros are read only once. */
-    public static ValidFrameFinder inQuietFile(SegmentId segment, DeviceFile file)
+    public static ValidFrameFinder forImmutableFile(SegmentId segment, DeviceFile file)
             throws IOException {
         ValidFrameFinder search = new ValidFrameFinder(segment, file);
         try {
@@ -81,11 +84,11 @@ public final class ValidFrameFinder implements AutoCloseable {
     }
 
     /** Returns the offset after which only zeros follow, or {@link Long#MAX_VALUE} if unknown. */
-    public long contentEnd() {
+    public long contentEndOffset() {
         return contentEnd;
     }
 
-    /** Returns the frame reader, whose position is defined only right after {@link #look}. */
+    /** Returns the frame reader, whose position is defined only right after {@link #validateAt}. */
     public FrameReader frame() {
         return frame;
     }
@@ -96,7 +99,7 @@ public final class ValidFrameFinder implements AutoCloseable {
     }
 
     /** Moves to an offset, and validates the frame there. */
-    public Verdict look(long fileOffset) throws IOException {
+    public Verdict validateAt(long fileOffset) throws IOException {
         cover(fileOffset, FrameLayout.HEADER_LENGTH);
         long length = frame.lookAtHeader(fileOffset);
         if (length < 0) {
@@ -110,53 +113,53 @@ public final class ValidFrameFinder implements AutoCloseable {
         return verdict;
     }
 
-    /** Like {@link #look}, but reads only the frame's own bytes, without read-ahead. */
-    public Verdict lookExactly(long fileOffset) throws IOException {
+    /** Like {@link #validateAt}, but reads only the frame's own bytes, without read-ahead. */
+    public Verdict validateWithoutReadAhead(long fileOffset) throws IOException {
         window.loadExactly(fileOffset, FrameLayout.HEADER_LENGTH);
         cover(fileOffset, FrameLayout.HEADER_LENGTH);
         long length = frame.lookAtHeader(fileOffset);
         if (length > 0) {
             window.loadExactly(fileOffset, FrameLayout.align(length));
         }
-        return look(fileOffset);
+        return validateAt(fileOffset);
     }
 
     private boolean cover(long fileOffset, long lengthBytes) throws IOException {
-        boolean isAvailable = window.cover(fileOffset, lengthBytes);
+        boolean isAvailable = window.tryLoad(fileOffset, lengthBytes);
         if (wrappedGeneration != window.generation()) {
-            frame.wrapPart(window.bytes(), window.start());
+            frame.wrapPart(window.bytes(), window.startOffset());
             wrappedGeneration = window.generation();
         }
         return isAvailable;
     }
 
     /**
-     * Returns the offset at which to resume after the last {@link #look} found corruption. A
+     * Returns the offset at which to resume after the last {@link #validateAt} found corruption. A
      * corrupt body is skipped as a whole, because anything in it that looks like a frame is client
      * payload. The bytes after it are examined separately, so that further corruption is not
      * attributed to this frame's partition.
      */
-    public long after(Verdict verdict) {
-        return verdict == Verdict.DAMAGED_BODY
+    public long resumeOffset(Verdict verdict) {
+        return verdict == Verdict.CORRUPT_BODY
                 ? frame.nextFileOffset()
                 : frame.fileOffset() + FrameLayout.ALIGNMENT_BYTES;
     }
 
     /**
-     * Returns the end of the corruption that the last {@link #look} found. With an intact header
-     * this is the frame's end, since another partition's frame may be corrupt next. Otherwise it is
-     * the next valid frame, or -1.
+     * Returns the end of the corruption that the last {@link #validateAt} found. With an intact
+     * header this is the frame's end, since another partition's frame may be corrupt next.
+     * Otherwise it is the next valid frame, or -1.
      */
-    public long damageEnd(Verdict verdict) throws IOException {
-        long after = after(verdict);
-        return verdict == Verdict.DAMAGED_BODY ? after : nextValid(after);
+    public long corruptionEndOffset(Verdict verdict) throws IOException {
+        long after = resumeOffset(verdict);
+        return verdict == Verdict.CORRUPT_BODY ? after : nextValidOffset(after);
     }
 
     /**
      * Returns the offset of the first valid frame at or after {@code from}, or -1. The result is
      * cached, so a series of corrupt frames is searched only once.
      */
-    public long nextValid(long from) throws IOException {
+    public long nextValidOffset(long from) throws IOException {
         if (from < searchedFrom || from > foundAt) {
             foundAt = searchValid(from);
             searchedFrom = from;
@@ -167,11 +170,11 @@ public final class ValidFrameFinder implements AutoCloseable {
     private long searchValid(long from) throws IOException {
         long offset = skipZeros(from);
         while (offset >= 0) {
-            Verdict verdict = look(offset);
+            Verdict verdict = validateAt(offset);
             if (verdict == Verdict.VALID) {
                 return offset;
             }
-            offset = skipZeros(after(verdict));
+            offset = skipZeros(resumeOffset(verdict));
         }
         return NOT_FOUND;
     }
@@ -182,11 +185,11 @@ public final class ValidFrameFinder implements AutoCloseable {
      *
      * @param headEnd largest offset at which the first frame after a checkpoint can begin
      */
-    public boolean hasBegun(long headEnd) throws IOException {
+    public boolean hasDataBeyondHeader(long headEnd) throws IOException {
         return !lacksCarriedEntries()
-                && (nextValid(SegmentHeader.LENGTH_BYTES) >= 0
+                && (nextValidOffset(SegmentHeader.LENGTH_BYTES) >= 0
                         || !isZeroFrom(headEnd)
-                        || window.problemIn(0, headEnd) != null);
+                        || window.readErrorIn(0, headEnd) != null);
     }
 
     /** Returns true if some carried-over entries are missing, and nothing follows them. */
@@ -195,7 +198,7 @@ public final class ValidFrameFinder implements AutoCloseable {
         if (!frames.nextIfValid() || frame.kind() != FrameKind.CHECKPOINT) {
             return false;
         }
-        long end = frames.fileOffset() + frame.carriedBytes();
+        long end = frames.fileOffset() + frame.carriedOverBytes();
         while (frames.fileOffset() < end) {
             if (!frames.nextIfValid()) {
                 return isZeroFrom(end);
@@ -205,17 +208,17 @@ public final class ValidFrameFinder implements AutoCloseable {
     }
 
     /** Returns the largest {@code durableEnd} of the valid frames from an offset on, or -1. */
-    public long largestDurableEnd(long from) throws IOException {
+    public long maxDurableEndOffset(long from) throws IOException {
         long largest = -1;
-        FrameWalk frames = FrameWalk.upTo(this, FrameWalk.UNKNOWN_END).from(from);
+        FrameWalk frames = FrameWalk.upTo(this, FrameWalk.UNKNOWN_END).startingAt(from);
         while (frames.nextValid()) {
-            largest = Math.max(largest, frame.durableEnd());
+            largest = Math.max(largest, frame.durableEndOffset());
         }
         return largest;
     }
 
     /** Declares that a {@link RecoveryBookmark} proves the log durable up to this offset. */
-    public void expectFramesUpTo(long fileOffset) {
+    public void markDurableUpTo(long fileOffset) {
         provenEnd = fileOffset;
     }
 
@@ -234,19 +237,19 @@ public final class ValidFrameFinder implements AutoCloseable {
 
     /** Returns the positions in the segment's checkpoint, or null if the checkpoint is corrupt. */
     public @Nullable List<SegmentCheckpoint.Position> checkpoint() throws IOException {
-        return look(SegmentHeader.LENGTH_BYTES) == Verdict.VALID
+        return validateAt(SegmentHeader.LENGTH_BYTES) == Verdict.VALID
                         && frame.kind() == FrameKind.CHECKPOINT
                 ? frame.checkpoint()
                 : null;
     }
 
     /** Creates the exception for a segment without a valid {@link #checkpoint}. */
-    public CorruptSegmentException checkpointProblem() throws IOException {
+    public CorruptSegmentException corruptCheckpointError() throws IOException {
         long first = SegmentHeader.LENGTH_BYTES;
-        return look(first) == Verdict.VALID
+        return validateAt(first) == Verdict.VALID
                 ? new CorruptSegmentException(
-                        frame.file(), first, "first frame", FrameKind.CHECKPOINT, frame.kind())
-                : problemAt(first);
+                        frame.fileName(), first, "first frame", FrameKind.CHECKPOINT, frame.kind())
+                : corruptionErrorAt(first);
     }
 
     /** Returns true if the file contains only zeros from {@code from} to its end. */
@@ -259,7 +262,7 @@ public final class ValidFrameFinder implements AutoCloseable {
         long offset = from;
         while (offset < contentEnd && cover(offset, 1)) {
             MemorySegment bytes = window.bytes();
-            long first = offset - window.start();
+            long first = offset - window.startOffset();
             long length = Math.min(ZEROS.byteSize(), bytes.byteSize() - first);
             long mismatch = MemorySegment.mismatch(bytes, first, first + length, ZEROS, 0, length);
             if (mismatch >= 0) {
@@ -283,13 +286,13 @@ public final class ValidFrameFinder implements AutoCloseable {
     }
 
     /** Treats any invalid frame at or before this offset as lost, due to an earlier read error. */
-    public void expectLossFrom(long fileOffset) {
+    public void markKnownLoss(long fileOffset) {
         knownLoss = fileOffset;
     }
 
     /**
-     * Returns true if {@link #expectLossFrom} marks this offset as lost. Returns false if the
-     * offset holds zeros in the same sector as the preceding valid frame, because that sector was
+     * Returns true if {@link #markKnownLoss} marks this offset as lost. Returns false if the offset
+     * holds zeros in the same sector as the preceding valid frame, because that sector was
      * readable.
      */
     public boolean isLossKnownAt(long fileOffset) throws IOException {
@@ -300,20 +303,20 @@ public final class ValidFrameFinder implements AutoCloseable {
     /**
      * Classifies an invalid frame as the end of the log, a torn write, or corruption.
      *
-     * @param verdict result of {@link #look} at this offset, before the search for {@code
+     * @param verdict result of {@link #validateAt} at this offset, before the search for {@code
      *     nextValid}
      * @param nextValid offset of the next valid frame, or -1
-     * @param largestDurableEnd the result of {@link #largestDurableEnd} from that frame on
+     * @param largestDurableEnd the result of {@link #maxDurableEndOffset} from that frame on
      */
-    public LogEndReason interruptionAt(
+    public LogEndReason classifyInvalidFrame(
             long fileOffset, Verdict verdict, long nextValid, long largestDurableEnd)
             throws IOException {
         // Either this frame is unreadable, or a later frame that could prove it durable.
         boolean isUnreadable =
                 skipZeros(fileOffset) == fileOffset
-                        && window.problemIn(fileOffset, Long.MAX_VALUE) != null;
+                        && window.readErrorIn(fileOffset, Long.MAX_VALUE) != null;
         if (isUnreadable || fileOffset < provenEnd || isLossKnownAt(fileOffset)) {
-            return nextValid >= 0 || verdict == Verdict.DAMAGED_BODY
+            return nextValid >= 0 || verdict == Verdict.CORRUPT_BODY
                     ? LogEndReason.CORRUPTION
                     : LogEndReason.ROT_TO_THE_END;
         }
@@ -330,33 +333,33 @@ public final class ValidFrameFinder implements AutoCloseable {
 
     /** Returns the exclusive end of the frame at an offset, or of its header if that is corrupt. */
     private long endAt(long fileOffset) throws IOException {
-        return look(fileOffset) == Verdict.NO_FRAME
+        return validateAt(fileOffset) == Verdict.NO_FRAME
                 ? fileOffset + FrameLayout.HEADER_LENGTH
                 : frame.nextFileOffset();
     }
 
     /** Creates the exception for an offset that has no valid frame. */
-    public CorruptSegmentException problemAt(long fileOffset) throws IOException {
-        return problemAt(fileOffset, endAt(fileOffset));
+    public CorruptSegmentException corruptionErrorAt(long fileOffset) throws IOException {
+        return corruptionErrorAt(fileOffset, endAt(fileOffset));
     }
 
     /** Creates the exception for the corrupt range from {@code start} to {@code end}, exclusive. */
-    public CorruptSegmentException problemAt(long start, long end) throws IOException {
-        String unreadable = window.problemIn(start, end);
+    public CorruptSegmentException corruptionErrorAt(long start, long end) throws IOException {
+        String unreadable = window.readErrorIn(start, end);
         if (unreadable != null) {
             return new CorruptSegmentException(unreadable);
         }
-        if (look(start) == Verdict.DAMAGED_BODY) {
+        if (validateAt(start) == Verdict.CORRUPT_BODY) {
             return frame.corruptBodyError(start);
         }
         boolean isTruncated = isTruncated(start);
         cover(start, FrameLayout.HEADER_LENGTH);
-        return isTruncated ? frame.cutOff(start) : frame.noFrameError(start);
+        return isTruncated ? frame.truncatedFileError(start) : frame.noFrameError(start);
     }
 
     /** Discards the buffered bytes, so that the next access reads the file again. */
-    public void forget() {
-        window.forget();
+    public void invalidate() {
+        window.invalidate();
         searchedFrom = Long.MAX_VALUE;
     }
 

@@ -53,7 +53,7 @@ public final class CandidateSequences {
     }
 
     /** Returns true if a sequence is in the range, whether or not the sequence is a candidate. */
-    public boolean spans(long sequence) {
+    public boolean isInRange(long sequence) {
         return first <= sequence && sequence < end;
     }
 
@@ -71,7 +71,7 @@ public final class CandidateSequences {
      * range.
      */
     public long nextCandidate(long sequence, boolean isBackwards) {
-        if (offsets == null || !spans(sequence)) {
+        if (offsets == null || !isInRange(sequence)) {
             return sequence;
         }
         int offset = (int) Math.min(sequence - first, SelectionIndexChunk.MAX_COUNT);
@@ -83,7 +83,7 @@ public final class CandidateSequences {
     }
 
     /** Returns the last of the consecutive candidates that begin with a candidate. */
-    public long lastOfRun(long candidate, boolean isBackwards) {
+    public long lastConsecutiveCandidate(long candidate, boolean isBackwards) {
         if (offsets == null) {
             return isBackwards ? first : end - 1;
         }

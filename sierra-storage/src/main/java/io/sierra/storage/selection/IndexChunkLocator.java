@@ -78,7 +78,7 @@ final class IndexChunkLocator {
             return stored;
         } catch (IOException e) {
             if (SelectionIndexFile.needsRebuild(e)) {
-                maintainer.onUnreadable(table.path());
+                maintainer.onUnreadableFile(table.path());
             }
             return null;
         }

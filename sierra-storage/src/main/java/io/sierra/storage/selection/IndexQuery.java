@@ -64,7 +64,7 @@ public record IndexQuery(Set<Integer> names, Set<Integer> categories, Set<Intege
                 : new IndexQuery(of(newNames, List.of()).names, categories, additional);
     }
 
-    public boolean isAll() {
+    public boolean matchesAll() {
         return names.isEmpty() && categories.isEmpty();
     }
 
@@ -77,16 +77,16 @@ public record IndexQuery(Set<Integer> names, Set<Integer> categories, Set<Intege
      * Also selects the scan's last event, and events whose time exceeds the next event's, so that
      * skipping preserves the feed's order. The server's state records have no part in the order.
      */
-    public IndexQuery ordered() {
+    public IndexQuery withOrderPreserved() {
         return or(Set.of(IndexTerms.PEAKS));
     }
 
-    public boolean isOrdered() {
+    public boolean isOrderPreserved() {
         return additional.contains(IndexTerms.PEAKS);
     }
 
     /** Adds the sequences whose application events may have expired, so that the gaps show. */
-    public IndexQuery withGaps() {
+    public IndexQuery withExpiryGaps() {
         return or(Set.of(IndexTerms.GAPS));
     }
 
@@ -97,14 +97,14 @@ public record IndexQuery(Set<Integer> names, Set<Integer> categories, Set<Intege
 
     /** Returns true if this query is known to select all events that another query selects. */
     public boolean covers(IndexQuery other) {
-        return isAll()
+        return matchesAll()
                 || (names.equals(other.names)
                         && categories.equals(other.categories)
                         && additional.containsAll(other.additional));
     }
 
     private IndexQuery or(Set<Integer> terms) {
-        if (isAll()) {
+        if (matchesAll()) {
             return this;
         }
         Set<Integer> union = new HashSet<>(additional);

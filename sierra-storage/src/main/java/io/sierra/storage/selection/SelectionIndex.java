@@ -40,17 +40,17 @@ public final class SelectionIndex {
         @Nullable SparseChunkTable retiredTableOf(int partitionId, long sequence)
                 throws IOException;
 
-        void onUnreadable(String path);
+        void onUnreadableFile(String path);
 
         /** A read would gain from a current file of a segment, which may be in cold storage. */
-        void onNeeded(int segment);
+        void onIndexFileNeeded(int segment);
     }
 
     /**
      * Supplies the ranges of the tombstones from a sequence on, or null if these are not known yet.
      */
     public interface Tombstones {
-        @Nullable TombstoneRanges from(long sequence) throws IOException;
+        @Nullable TombstoneRanges rangesFrom(long sequence) throws IOException;
     }
 
     private static final class Partition {
@@ -88,7 +88,7 @@ public final class SelectionIndex {
      * Records a file in the outlines, before the file is retired or after it has been replaced.
      * Returns the number of events that the file lists as expired.
      */
-    public long summarize(SelectionIndexFile file) throws IOException {
+    public long recordFileSummary(SelectionIndexFile file) throws IOException {
         long expired = 0;
         Map<Integer, StoredChunk> firstChunks = new HashMap<>();
         for (StoredChunk stored : file.chunks().reversed()) {
@@ -111,7 +111,7 @@ public final class SelectionIndex {
     /**
      * Returns the events that compaction may not have removed, in a range that spans a sequence.
      */
-    public CandidateSequences survivorsAt(int partitionId, long sequence) throws IOException {
+    public CandidateSequences survivingEventsAt(int partitionId, long sequence) throws IOException {
         return candidatesAt(
                 partitionId,
                 sequence,
@@ -133,7 +133,7 @@ public final class SelectionIndex {
         if (gap != null && query.needsTombstones()) {
             // A forward scan must not pay for the tombstones before its start.
             Range ahead = isBackwards ? gap : new Range(sequence, gap.end());
-            TombstoneRanges ranges = tombstones.from(ahead.first());
+            TombstoneRanges ranges = tombstones.rangesFrom(ahead.first());
             gap = ranges == null ? null : ranges.gapAt(sequence, query, ahead);
         }
         if (gap != null) {
@@ -150,14 +150,16 @@ public final class SelectionIndex {
             return new CandidateSequences(chunk.first(), chunk.end());
         }
         TombstoneRanges ranges =
-                query.needsTombstones() ? tombstones.from(chunk.first()) : TombstoneRanges.NONE;
+                query.needsTombstones()
+                        ? tombstones.rangesFrom(chunk.first())
+                        : TombstoneRanges.NONE;
         if (ranges != null) {
-            boolean endsWithPeak = query.isOrdered() && partition.chunks.endsWithPeak(chunk);
+            boolean endsWithPeak = query.isOrderPreserved() && partition.chunks.endsWithPeak(chunk);
             try {
                 return cached(partition, new Search(stored, query, ranges, endsWithPeak));
             } catch (IOException e) {
                 if (SelectionIndexFile.needsRebuild(e)) {
-                    maintainer.onUnreadable(stored.file().path());
+                    maintainer.onUnreadableFile(stored.file().path());
                 }
             }
         }
@@ -171,7 +173,7 @@ public final class SelectionIndex {
         if (!outline.includes(chunk.first()) || outline.gapAt(chunk.first(), EXPIRED) != null) {
             return false; // only retired chunks list expired events
         }
-        long survivors = survivorsAt(chunk.partitionId(), chunk.first()).count();
+        long survivors = survivingEventsAt(chunk.partitionId(), chunk.first()).count();
         return survivors <= FEW_SURVIVORS && survivors < chunk.count() / 2;
     }
 

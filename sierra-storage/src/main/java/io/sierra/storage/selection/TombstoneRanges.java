@@ -31,14 +31,14 @@ public record TombstoneRanges(
 
     private static final int MAX_CATEGORIES = 32;
 
-    public TombstoneRanges with(Tombstone tombstone) {
+    public TombstoneRanges withTombstone(Tombstone tombstone) {
         long first = tombstone.firstSequence();
         long last = tombstone.lastSequence();
         if (tombstone.expiry() == null) {
             return new TombstoneRanges(trimmed, erased.with(first, last), lastExpired, categories);
         }
         return new TombstoneRanges(
-                tombstone.isBookkeeping() ? trimmed : trimmed.with(first, last),
+                tombstone.coversOnlySystemRecords() ? trimmed : trimmed.with(first, last),
                 erased,
                 Math.max(lastExpired, last),
                 categoriesWith(tombstone));

@@ -53,7 +53,7 @@ public final class StatsReader {
     public static long plannedBytes(StoreFiles store) throws IOException {
         StatsReader reader = new StatsReader(store, 0, _ -> {});
         long bytes = 0;
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             List<SegmentFile> segments = reader.segments(bucketId);
             bytes += reader.streamIndexBytes(bucketId, segments);
             bytes += segments.isEmpty() ? 0 : segments.getLast().lengthBytes();
@@ -75,13 +75,13 @@ public final class StatsReader {
     }
 
     private StoreStats readAll() throws IOException {
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             readBucket(bucketId);
         }
         partitions.sort(Comparator.comparingInt(PartitionStats::partitionId));
         streams.sort(Comparator.comparingLong(StreamStats::events).reversed());
         return new StoreStats(
-                store.meta(),
+                store.metadata(),
                 buckets,
                 partitions,
                 streams.subList(0, Math.min(largest, streams.size())));
@@ -110,7 +110,10 @@ public final class StatsReader {
             LogEnd end = LogEnd.of(0, List.of());
             if (!segments.isEmpty()) {
                 requireNewest(segments.getLast());
-                end = LogEnd.scan(store.walk(segments.getLast(), readBytes), counts.openSegment());
+                end =
+                        LogEnd.scan(
+                                store.walkFrames(segments.getLast(), readBytes),
+                                counts.openSegmentSink());
             }
             long streamCount = countStreams(bucketId, counts, streamIndexBytes(bucketId, segments));
             Map<Integer, Long> events = new HashMap<>();
@@ -129,9 +132,9 @@ public final class StatsReader {
                             dataBytes(segments, end.fileOffset()),
                             fileBytes(segments),
                             indexBytes(segments),
-                            store.lengthOf(store.runFiles(bucketId)),
-                            store.lengthOf(store.spare(bucketId).stream().toList()),
-                            counts.withoutIndex(),
+                            store.lengthOf(store.mergedIndexFiles(bucketId)),
+                            store.lengthOf(store.preallocatedFile(bucketId).stream().toList()),
+                            counts.unindexedSegments(),
                             archived.size(),
                             archived.stream().mapToLong(Long::longValue).sum()));
         } catch (UncheckedIOException e) {
@@ -151,12 +154,12 @@ public final class StatsReader {
             streamCount[0]++;
             offer(top, new StreamCount(high, low, events, segment, version));
         });
-        walk.end();
+        walk.finish();
         for (StreamCount counted : top) {
             StreamStats stream = named(counts, bucketId, counted);
             // Indexes also have keys of streams whose events have all expired.
             if (stream.partitionId() >= 0
-                    || !store.meta().features().contains(FormatFeatures.EXPIRED)) {
+                    || !store.metadata().features().contains(FormatFeatures.EXPIRED)) {
                 streams.add(stream);
             }
         }
@@ -181,11 +184,11 @@ public final class StatsReader {
         if (offset.isEmpty()) {
             return new StreamStats(unknown, -1, counted.events());
         }
-        SegmentId segment = store.segment(bucketId, counted.segment());
+        SegmentId segment = store.segmentId(bucketId, counted.segment());
         try (ValidFrameFinder search =
                 new ValidFrameFinder(segment, store.device().openForReading(segment.dataFile()))) {
             FrameReader frame = search.frame();
-            boolean isValid = search.look(offset.get()) == Verdict.VALID;
+            boolean isValid = search.validateAt(offset.get()) == Verdict.VALID;
             while (isValid && frame.nextEvent()) {
                 StreamId id = frame.streamId();
                 StreamKey key = StreamKey.of(id, frame.partitionId());
@@ -203,14 +206,14 @@ public final class StatsReader {
     }
 
     private void addPartitions(int bucketId, Map<Integer, Long> events) throws IOException {
-        Map<Integer, String> damages = store.damageNotes(bucketId);
+        Map<Integer, String> corruptions = store.corruptionByPartition(bucketId);
         for (int id : store.partitionIds(bucketId)) {
             partitions.add(
                     new PartitionStats(
                             id,
                             bucketId,
                             events.getOrDefault(id, 0L),
-                            damages.getOrDefault(id, "")));
+                            corruptions.getOrDefault(id, "")));
         }
     }
 
@@ -228,7 +231,7 @@ public final class StatsReader {
         for (SegmentFile segment : segments) {
             if (segment.hasFrames()) {
                 try (DeviceFile file = store.device().openForReading(segment.id().dataFile())) {
-                    length += file.stored().size();
+                    length += file.physicalFile().size();
                 }
             }
         }
@@ -241,7 +244,7 @@ public final class StatsReader {
             String path = segment.id().dataFile();
             if (store.device().linkTarget(path).isPresent()) {
                 try (DeviceFile file = store.device().openForReading(path)) {
-                    lengths.add(file.stored().size());
+                    lengths.add(file.physicalFile().size());
                 }
             }
         }
@@ -260,7 +263,7 @@ public final class StatsReader {
         Stream<String> ofSegments =
                 segments.stream().flatMap(segment -> segment.indexFiles().stream());
         return store.lengthOf(
-                Stream.concat(ofSegments, store.runFiles(bucketId).stream())
+                Stream.concat(ofSegments, store.mergedIndexFiles(bucketId).stream())
                         .filter(path -> path.endsWith(STREAM_INDEX_SUFFIX))
                         .toList());
     }

@@ -46,13 +46,13 @@ public record StoreStats(
      * Statistics of one partition.
      *
      * @param events number of events, which is the last sequence plus one
-     * @param damage why the partition is offline; empty if it is online
+     * @param corruption why the partition is offline; empty if it is online
      */
     public record PartitionStats(
             @JsonProperty("partition") int partitionId,
             @JsonProperty("bucket") int bucketId,
             @JsonProperty("events") long events,
-            @JsonProperty("damage") String damage) {}
+            @JsonProperty("damage") String corruption) {}
 
     /**
      * Statistics of one stream.

@@ -39,12 +39,12 @@ final class VisibleEventCounter {
 
     VisibleEventCounter(StoreFiles store, int bucketId, List<SegmentFile> segments)
             throws IOException {
-        totals = CatalogueTotals.read(store.device(), store.meta().storeId(), bucketId);
+        totals = CatalogueTotals.read(store.device(), store.metadata().storeId(), bucketId);
         for (SegmentFile segment : segments) {
             if (segment.id().segmentNumber() >= totals.endSegment() && segment.hasFrames()) {
-                try (FrameWalk frames = store.walk(segment, _ -> {})) {
+                try (FrameWalk frames = store.walkFrames(segment, _ -> {})) {
                     while (frames.next()) {
-                        if (frames.damage() == null && frames.frame().kind().hasEvents()) {
+                        if (frames.corruptRange() == null && frames.frame().kind().hasEvents()) {
                             add(frames.frame());
                         }
                     }
@@ -79,11 +79,11 @@ final class VisibleEventCounter {
 
     long of(int partitionId, long endSequence) {
         Tail tail = tails.get(partitionId);
-        return totals.events(partitionId) + (tail == null ? 0 : tail.upTo(endSequence).events);
+        return totals.eventCount(partitionId) + (tail == null ? 0 : tail.upTo(endSequence).events);
     }
 
     long hiddenStreams() {
-        return totals.hiddenStreams()
+        return totals.hiddenStreamCount()
                 + tails.values().stream().mapToLong(tail -> tail.counts.hiddenStreams).sum();
     }
 }

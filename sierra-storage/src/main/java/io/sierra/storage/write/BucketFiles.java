@@ -45,7 +45,7 @@ public record BucketFiles(
         long eraseDelayMillis) {
 
     /** Returns the same settings for the files on another device. */
-    public BucketFiles on(Device other, int maxMappings) {
+    public BucketFiles withDevice(Device other, int maxMappings) {
         return new BucketFiles(
                 other,
                 new MappingCache(other, maxMappings),
@@ -59,7 +59,7 @@ public record BucketFiles(
                 eraseDelayMillis);
     }
 
-    public SegmentId segment(int bucketId, int segmentNumber) {
+    public SegmentId segmentId(int bucketId, int segmentNumber) {
         return new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(storeId));
     }
 
@@ -74,8 +74,9 @@ public record BucketFiles(
     }
 
     /** Opens a segment that is not being written, to scan its frames. */
-    public ValidFrameFinder search(SegmentId segment) throws IOException {
-        return ValidFrameFinder.inQuietFile(segment, device.openForReading(segment.dataFile()));
+    public ValidFrameFinder openFrameFinder(SegmentId segment) throws IOException {
+        return ValidFrameFinder.forImmutableFile(
+                segment, device.openForReading(segment.dataFile()));
     }
 
     /**
@@ -87,7 +88,7 @@ public record BucketFiles(
      * @param spare preallocated file, which is used if it is ready
      * @param reserve provides the space on a full disk; null if the reserve must not be used
      */
-    public SegmentWriter create(
+    public SegmentWriter createSegment(
             SegmentId segment,
             long previousDataEnd,
             Collection<SegmentCheckpoint.Position> positions,
@@ -144,18 +145,19 @@ public record BucketFiles(
         }
     }
 
-    public PreallocatedSegmentFile spare(int bucketId) {
+    public PreallocatedSegmentFile newPreallocatedFile(int bucketId) {
         return new PreallocatedSegmentFile(device, bucketId, segmentSizeBytes, background);
     }
 
-    /** Returns true if the disk has enough free space for {@link #create}. */
+    /** Returns true if the disk has enough free space for {@link #createSegment}. */
     boolean hasSpaceForSegment() throws IOException {
-        return SegmentPreallocator.hasSpace(
+        return SegmentPreallocator.hasDiskSpace(
                 device, Math.min(segmentSizeBytes, SegmentPreallocator.STEP_BYTES));
     }
 
     /** Opens a segment for appending at {@code end}. The file holds only zeros after that. */
-    public SegmentWriter resume(SegmentId segment, long end, ByteBuffer batch) throws IOException {
+    public SegmentWriter reopenSegment(SegmentId segment, long end, ByteBuffer batch)
+            throws IOException {
         String path = segment.dataFile();
         DeviceFile file = device.open(path);
         try {

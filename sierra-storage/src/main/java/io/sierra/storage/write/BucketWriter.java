@@ -170,7 +170,7 @@ public final class BucketWriter implements AutoCloseable {
         this.onSync = onSync;
         OpenSegment open = new OpenSegment(openIndex);
         for (PartitionLog log : logs) {
-            open.uncommittedEntries += log.unconfirmed().size();
+            open.uncommittedEntries += log.uncommittedEntries().size();
             uncommittedBytes += log.uncommittedBytes();
         }
         openSegments.addLast(open);
@@ -182,7 +182,7 @@ public final class BucketWriter implements AutoCloseable {
         long overhead =
                 SegmentHeader.LENGTH_BYTES
                         + FrameEncoder.lengthOfCheckpoint(partitions)
-                        + FrameEncoder.lengthOfEmpty();
+                        + FrameEncoder.lengthOfEmptyFrame();
         return Math.min(segmentSizeBytes - overhead, MAX_RECOVERABLE_BYTES);
     }
 
@@ -192,7 +192,7 @@ public final class BucketWriter implements AutoCloseable {
     }
 
     /** Sets the callback that commits entries after the sync that precedes a segment roll. */
-    public void onDurable(Runnable action) {
+    public void setPreRollCommitAction(Runnable action) {
         onDurable = action;
     }
 
@@ -240,7 +240,7 @@ public final class BucketWriter implements AutoCloseable {
     }
 
     /** Returns true if the unsynced entries take a quarter of the limit on uncommitted bytes. */
-    public boolean isBatchLarge() {
+    public boolean shouldEndBatch() {
         return segmentWriter.stagedEnd() - segmentWriter.durableEnd()
                 > maxFrameBytes / UNCOMMITTED_DIVISOR / 4;
     }
@@ -252,7 +252,8 @@ public final class BucketWriter implements AutoCloseable {
             return toFailure(segmentWriter.shortage());
         }
         long needed =
-                lengthBytes + FrameEncoder.lengthOfEmpty(); // a file must not end with an entry
+                lengthBytes
+                        + FrameEncoder.lengthOfEmptyFrame(); // a file must not end with an entry
         if (rollingOver
                 || rollShortage != null
                 || !segmentWriter.fits(needed)
@@ -284,7 +285,7 @@ public final class BucketWriter implements AutoCloseable {
      */
     public @Nullable Failure ensureSpaceForVote(int lengthBytes) throws IOException {
         Failure rejection = ensureSpace(lengthBytes);
-        long needed = lengthBytes + FrameEncoder.lengthOfEmpty();
+        long needed = lengthBytes + FrameEncoder.lengthOfEmptyFrame();
         boolean fitsInVoteSpace =
                 rejection != null
                         && !rollingOver
@@ -301,7 +302,7 @@ public final class BucketWriter implements AutoCloseable {
         if (!(rejection instanceof Failure.DiskFull) || segmentWriter.isBatchFull(lengthBytes)) {
             return rejection;
         }
-        long needed = lengthBytes + FrameEncoder.lengthOfEmpty();
+        long needed = lengthBytes + FrameEncoder.lengthOfEmptyFrame();
         if (rollingOver || !segmentWriter.fits(needed)) {
             rejection = rollOver(needed, /* releasesSpace= */ false, reserve);
             if (rejection != null) {
@@ -314,7 +315,7 @@ public final class BucketWriter implements AutoCloseable {
     private boolean isSpareWanted() {
         SegmentSizeThresholds lengths = files.lengths();
         return segmentWriter.addedBytes() > lengths.spareAfterBytes()
-                || addedEvents() > lengths.segmentEvents() / 2;
+                || addedEvents() > lengths.maxEventsPerSegment() / 2;
     }
 
     /** Counts the open segment's events, except those in parts completed before startup. */
@@ -323,7 +324,7 @@ public final class BucketWriter implements AutoCloseable {
     }
 
     private boolean isPartFull() {
-        return openIndex().itemCount() >= files.lengths().maxEvents();
+        return openIndex().eventAndGapCount() >= files.lengths().maxEvents();
     }
 
     /** Returns true if another index part may start; false at the cap or after corruption. */
@@ -343,7 +344,7 @@ public final class BucketWriter implements AutoCloseable {
     /** Estimates the open segment's final length from its average event size so far. */
     private long expectedLengthBytes() {
         long eventBytes = segmentWriter.stagedEnd() / Math.max(1, addedEvents());
-        long events = Math.min(files.lengths().segmentEvents(), Integer.MAX_VALUE);
+        long events = Math.min(files.lengths().maxEventsPerSegment(), Integer.MAX_VALUE);
         return Math.min(eventBytes * events, files.segmentSizeBytes());
     }
 
@@ -358,12 +359,16 @@ public final class BucketWriter implements AutoCloseable {
         if (rejection != null) {
             return rejection;
         }
-        sealConfirmedSegments();
+        sealCommittedSegments();
         OpenSegment open = openSegments.getLast();
         assert segmentWriter.durableEnd() == segmentWriter.stagedEnd()
                 : "all staged frames must be durable before a bookmark is taken";
         open.earlierEvents += open.index.eventCount();
-        open.index = index.cut(open.index, PartitionLog.bookmark(segmentWriter.writtenEnd(), logs));
+        open.index =
+                index.splitAtBookmark(
+                        open.index,
+                        PartitionLog.createRecoveryBookmark(
+                                segmentWriter.writtenEndOffset(), logs));
         return null;
     }
 
@@ -409,9 +414,9 @@ public final class BucketWriter implements AutoCloseable {
         try {
             carried = SegmentRollCarryOver.read(files, ended.segment(), logs, erasures);
         } catch (StorageUnavailableException e) {
-            return onRollFailed(new Shortage.Refused(e.toString()), e.toString());
+            return onRollFailed(new Shortage.Rejected(e.toString()), e.toString());
         }
-        List<SegmentCheckpoint.Position> positions = PartitionLog.positions(logs);
+        List<SegmentCheckpoint.Position> positions = PartitionLog.committedPositions(logs);
         long headEnd =
                 SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(positions.size());
         if (headEnd + carried.lengthBytes() + neededBytes > files.segmentSizeBytes()) {
@@ -425,9 +430,9 @@ public final class BucketWriter implements AutoCloseable {
         rollingOver = true;
         try {
             segmentWriter =
-                    files.create(
+                    files.createSegment(
                             next,
-                            ended.writtenEnd(),
+                            ended.writtenEndOffset(),
                             positions,
                             carried.lengthBytes(),
                             spare,
@@ -443,15 +448,15 @@ public final class BucketWriter implements AutoCloseable {
         if (releasesSpace) {
             files.mappings().invalidate(ended.segment().dataFile());
         }
-        markedDurableEnd = segmentWriter.writtenEnd();
-        openSegments.getLast().dataEnd = ended.writtenEnd();
+        markedDurableEnd = segmentWriter.writtenEndOffset();
+        openSegments.getLast().dataEnd = ended.writtenEndOffset();
         openSegments.getLast().uncommittedEntries -= carried.count();
         openSegments.addLast(new OpenSegment(index.beginSegment(next.segmentNumber())));
         openSegments.getLast().uncommittedEntries = carried.count();
         if (carried.lengthBytes() > 0 && !carried.writeTo(segmentWriter)) {
             return toFailure(segmentWriter.shortage());
         }
-        sealConfirmedSegments();
+        sealCommittedSegments();
         return null;
     }
 
@@ -461,7 +466,7 @@ public final class BucketWriter implements AutoCloseable {
     }
 
     /** Any thread. */
-    public @Nullable String corruptCarryOver() {
+    public @Nullable String describeCorruptUncommittedEntry() {
         return corruptCarryOver;
     }
 
@@ -520,13 +525,13 @@ public final class BucketWriter implements AutoCloseable {
         if (shortageOfSegment(ReservedSpaceWriteKind.DELETION, uncommittedBytes) != null) {
             return false;
         }
-        noteDurableEnd();
+        writeDurableEndMarker();
         boolean truncate = canTruncate() && segmentWriter.stagedEnd() == markedDurableEnd;
         return rollEarly(truncate) == null;
     }
 
     /** See {@link PreallocatedSegmentFile#release}. */
-    public void releaseSpare() {
+    public void releasePreallocatedFile() {
         spare.release();
     }
 
@@ -547,12 +552,12 @@ public final class BucketWriter implements AutoCloseable {
     }
 
     private boolean tooManySealsPending() {
-        return index.pendingSeals() >= pendingSealLimit;
+        return index.pendingFlushCount() >= pendingSealLimit;
     }
 
     /** Returns back-pressure while indexes await writing, or the error that blocks the writing. */
     private Failure sealBacklogFailure() {
-        String failed = index.sealingError();
+        String failed = index.lastFlushError();
         if (failed == null) {
             return backPressure(Cause.INDEXING);
         }
@@ -579,24 +584,26 @@ public final class BucketWriter implements AutoCloseable {
         try {
             return files.hasSpaceForSegment() ? null : new Shortage.DiskFull();
         } catch (IOException e) {
-            return new Shortage.Refused("cannot determine the free disk space: " + e);
+            return new Shortage.Rejected("cannot determine the free disk space: " + e);
         }
     }
 
     /** Converts a disk space shortage to a failure. A null shortage counts as a full disk. */
     private Failure toFailure(@Nullable Shortage shortage) {
-        return shortage instanceof Shortage.Refused(String reason)
+        return shortage instanceof Shortage.Rejected(String reason)
                 ? new Failure.AllocationFailed(bucketId, reason)
                 : diskFull();
     }
 
-    /** Returns a buffer with space for a frame, positioned at the offset in {@link #stamp}. */
+    /**
+     * Returns a buffer with space for a frame, positioned at the offset in {@link #nextFrameStamp}.
+     */
     public ByteBuffer reserve(int lengthBytes) {
         return segmentWriter.reserve(lengthBytes);
     }
 
     /** Returns the stamp for the next frame: its location and its partition's watermark. */
-    public FrameStamp stamp(long watermark) {
+    public FrameStamp nextFrameStamp(long watermark) {
         return new FrameStamp(
                 segmentWriter.segment(),
                 segmentWriter.stagedEnd(),
@@ -611,14 +618,14 @@ public final class BucketWriter implements AutoCloseable {
     }
 
     /** Accounts for an uncommitted entry that was replaced, and so will never be indexed. */
-    public void drop(UncommittedEntry entry) {
+    public void onEntryTruncated(UncommittedEntry entry) {
         openSegmentOf(entry.segmentNumber()).uncommittedEntries--;
         uncommittedBytes -= entry.lengthBytes();
         assert uncommittedBytes >= 0 : "an uncommitted entry was dropped twice";
     }
 
     /** Adds a newly committed entry to its segment's index. */
-    public void confirm(UncommittedEntry entry, int partitionId) {
+    public void indexCommittedEntry(UncommittedEntry entry, int partitionId) {
         OpenSegment holder = openSegmentOf(entry.segmentNumber());
         entry.addTo(holder.index, partitionId);
         holder.uncommittedEntries--;
@@ -635,8 +642,8 @@ public final class BucketWriter implements AutoCloseable {
     public boolean write() throws IOException {
         requireNotFailed();
         requireLockForBatch();
-        long before = segmentWriter.writtenEnd();
-        boolean hasWaited = waitsForRoom();
+        long before = segmentWriter.writtenEndOffset();
+        boolean hasWaited = isWaitingForDiskSpace();
         boolean isWritten;
         try {
             isWritten = segmentWriter.write();
@@ -644,22 +651,22 @@ public final class BucketWriter implements AutoCloseable {
             fail(e);
             throw e;
         }
-        writtenBytes.add(segmentWriter.writtenEnd() - before);
+        writtenBytes.add(segmentWriter.writtenEndOffset() - before);
         if (hasWaited && isWritten) {
-            sync(); // may be a segment's first frames; see sealConfirmedSegments
+            sync(); // may be a segment's first frames; see sealCommittedSegments
         }
         return isWritten;
     }
 
     /** Returns true if staged entries are waiting for disk space. Any thread. */
-    public boolean waitsForRoom() {
+    public boolean isWaitingForDiskSpace() {
         return segmentWriter.waitsForRoom();
     }
 
     /** Makes the written entries durable. After an error, the bucket accepts no more writes. */
     public void sync() throws IOException {
         requireNotFailed();
-        if (segmentWriter.durableEnd() == segmentWriter.writtenEnd()) {
+        if (segmentWriter.durableEnd() == segmentWriter.writtenEndOffset()) {
             return;
         }
         long start = System.nanoTime();
@@ -676,8 +683,8 @@ public final class BucketWriter implements AutoCloseable {
 
     /** Calls {@link #requireLock} at the start of a batch, and while a batch awaits disk space. */
     private void requireLockForBatch() throws IOException {
-        boolean isBatchBegun = segmentWriter.stagedEnd() > segmentWriter.writtenEnd();
-        if (!isBatchBegun || waitsForRoom()) {
+        boolean isBatchBegun = segmentWriter.stagedEnd() > segmentWriter.writtenEndOffset();
+        if (!isBatchBegun || isWaitingForDiskSpace()) {
             requireLock();
         }
     }
@@ -685,7 +692,7 @@ public final class BucketWriter implements AutoCloseable {
     /** Fails the bucket if another process has taken the store's lock. */
     private void requireLock() throws IOException {
         try {
-            files.device().requireLock();
+            files.device().requireLockHeld();
         } catch (IOException e) {
             fail(e);
             throw e;
@@ -714,8 +721,8 @@ public final class BucketWriter implements AutoCloseable {
     }
 
     /** Schedules the index writes for rolled segments whose entries are all committed. */
-    public void sealConfirmedSegments() {
-        if (waitsForRoom()) {
+    public void sealCommittedSegments() {
+        if (isWaitingForDiskSpace()) {
             return; // an index file implies that the next segment's first frames are durable
         }
         while (openSegments.size() > 1 && openSegments.getFirst().uncommittedEntries == 0) {
@@ -725,8 +732,8 @@ public final class BucketWriter implements AutoCloseable {
         }
     }
 
-    /** Writes the durable end into the log, see {@link BucketStore#noteDurableEnd}. */
-    public void noteDurableEnd() throws IOException {
+    /** Writes the durable end into the log, see {@link BucketStore#writeDurableEndMarker}. */
+    public void writeDurableEndMarker() throws IOException {
         if (failure != null || rollingOver) {
             return;
         }
@@ -735,7 +742,7 @@ public final class BucketWriter implements AutoCloseable {
                         .map(PartitionLog::unpersistedWatermark)
                         .filter(Objects::nonNull)
                         .toList();
-        if (segmentWriter.writtenEnd() == markedDurableEnd && states.isEmpty()) {
+        if (segmentWriter.writtenEndOffset() == markedDurableEnd && states.isEmpty()) {
             return;
         }
         boolean isWritten = write();
@@ -743,21 +750,21 @@ public final class BucketWriter implements AutoCloseable {
         int length =
                 (int)
                         (states.isEmpty()
-                                ? FrameEncoder.lengthOfEmpty()
-                                : FrameEncoder.lengthOfReplicas(states));
+                                ? FrameEncoder.lengthOfEmptyFrame()
+                                : FrameEncoder.lengthOfReplicaStates(states));
         if (!isWritten || !segmentWriter.fits(length) || !segmentWriter.allocate(length)) {
             return;
         }
         ByteBuffer buffer = segmentWriter.reserve(length);
         if (states.isEmpty()) {
-            encoder.encodeDurableEnd(buffer, stamp(/* watermark= */ 0));
+            encoder.encodeDurableEndMarker(buffer, nextFrameStamp(/* watermark= */ 0));
         } else {
-            encoder.encodeReplicas(buffer, stamp(/* watermark= */ 0), states);
+            encoder.encodeReplicaStates(buffer, nextFrameStamp(/* watermark= */ 0), states);
         }
         if (write()) {
             sync();
             logs.forEach(PartitionLog::onWatermarkPersisted);
-            markedDurableEnd = segmentWriter.writtenEnd();
+            markedDurableEnd = segmentWriter.writtenEndOffset();
         }
     }
 
@@ -786,22 +793,22 @@ public final class BucketWriter implements AutoCloseable {
     }
 
     /** Returns why nothing more is written until the bucket is reopened, or null. Any thread. */
-    public @Nullable String failure() {
+    public @Nullable String failureReason() {
         return failure;
     }
 
     /** Returns the result for an append after a {@link #failure}. Any thread. */
-    public AppendResult.Refused writeFailed() {
+    public AppendResult.Refused writeFailureResult() {
         return new AppendResult.Refused(new Failure.WriteFailed(bucketId, String.valueOf(failure)));
     }
 
-    public int segments() {
+    public int segmentCount() {
         return segmentWriter.segment().segmentNumber() + 1;
     }
 
     /** Exclusive end of the frames in the open segment. Any thread. */
-    public long writtenEnd() {
-        return segmentWriter.writtenEnd();
+    public long writtenEndOffset() {
+        return segmentWriter.writtenEndOffset();
     }
 
     /** Any thread. */
@@ -810,7 +817,7 @@ public final class BucketWriter implements AutoCloseable {
         return new SyncedLogPosition(open.segment().segmentNumber(), open.durableEnd());
     }
 
-    public long syncs() {
+    public long syncCount() {
         return syncs.get();
     }
 
@@ -822,7 +829,7 @@ public final class BucketWriter implements AutoCloseable {
     public @Nullable String readOnlyReason() {
         Shortage shortage = rollShortage != null ? rollShortage : segmentWriter.shortage();
         if (shortage != null) {
-            return shortage instanceof Shortage.Refused(String reason) ? reason : "disk full";
+            return shortage instanceof Shortage.Rejected(String reason) ? reason : "disk full";
         }
         String failed = indexingFailure;
         return failed != null && tooManySealsPending() ? failed : null;
@@ -839,7 +846,7 @@ public final class BucketWriter implements AutoCloseable {
             if (failure == null) {
                 write();
                 sync();
-                noteDurableEnd();
+                writeDurableEndMarker();
                 sealForNextStart();
             }
         } finally {
@@ -852,7 +859,7 @@ public final class BucketWriter implements AutoCloseable {
     private boolean isHealthy() {
         return failure == null
                 && !rollingOver
-                && logs.stream().allMatch(log -> log.damage() == null);
+                && logs.stream().allMatch(log -> log.offlineReason() == null);
     }
 
     /**
@@ -860,12 +867,12 @@ public final class BucketWriter implements AutoCloseable {
      * durable-end marker, for which a full disk may have had no space.
      */
     private boolean canTruncate() {
-        return isHealthy() && segmentWriter.writtenEnd() == markedDurableEnd;
+        return isHealthy() && segmentWriter.writtenEndOffset() == markedDurableEnd;
     }
 
     private void sealForNextStart() throws IOException {
         SegmentId ended = segmentWriter.segment();
-        long end = segmentWriter.writtenEnd();
+        long end = segmentWriter.writtenEndOffset();
         if (!canTruncate() || end <= files.lengths().sealAtCloseBytes()) {
             return;
         }

@@ -10,5 +10,5 @@ public interface CommitRule {
     CommitRule ALONE = (_, durableIndex) -> durableIndex;
 
     /** Returns the partition's commit index, given the last index that is durable locally. */
-    long confirmedIndex(int partitionId, long durableIndex);
+    long committedIndex(int partitionId, long durableIndex);
 }

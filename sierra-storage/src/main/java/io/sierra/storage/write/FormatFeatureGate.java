@@ -12,7 +12,7 @@ public interface FormatFeatureGate {
     FormatFeatureGate OPEN =
             new FormatFeatureGate() {
                 @Override
-                public boolean has(String feature) {
+                public boolean isEnabled(String feature) {
                     return false;
                 }
 
@@ -21,7 +21,7 @@ public interface FormatFeatureGate {
             };
 
     /** Returns true if the store has enabled the feature. */
-    boolean has(String feature);
+    boolean isEnabled(String feature);
 
     /**
      * Enables a feature, unless it is already enabled.

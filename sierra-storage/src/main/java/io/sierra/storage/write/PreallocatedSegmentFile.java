@@ -193,7 +193,7 @@ public final class PreallocatedSegmentFile implements AutoCloseable {
 
     /** Writes one more chunk of zeros. Returns true if the file is complete. */
     private boolean fillChunk() throws IOException {
-        if (!SegmentPreallocator.hasSpace(device, 2 * sizeBytes - filledEnd)) {
+        if (!SegmentPreallocator.hasDiskSpace(device, 2 * sizeBytes - filledEnd)) {
             // Leave the same amount of space free for the open segments of other buckets.
             throw new IOException("only " + device.usableBytes() + " bytes are left on the disk");
         }

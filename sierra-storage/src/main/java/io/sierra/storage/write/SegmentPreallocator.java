@@ -81,7 +81,7 @@ public final class SegmentPreallocator implements AutoCloseable {
         }
 
         /** An I/O error other than a full disk. */
-        record Refused(String reason) implements Shortage {
+        record Rejected(String reason) implements Shortage {
             @Override
             public String toString() {
                 return reason;
@@ -91,11 +91,11 @@ public final class SegmentPreallocator implements AutoCloseable {
         /** Classifies a failure. If free space is low, any error counts as a full disk. */
         static Shortage of(IOException failure, Device device, long neededBytes) {
             try {
-                return hasSpace(device, neededBytes)
-                        ? new Refused(failure.toString())
+                return hasDiskSpace(device, neededBytes)
+                        ? new Rejected(failure.toString())
                         : new DiskFull();
             } catch (IOException _) {
-                return new Refused(failure.toString());
+                return new Rejected(failure.toString());
             }
         }
     }
@@ -125,7 +125,7 @@ public final class SegmentPreallocator implements AutoCloseable {
     }
 
     /** Returns true if the disk has space for {@code lengthBytes} in addition to the reserve. */
-    public static boolean hasSpace(Device device, long lengthBytes) throws IOException {
+    public static boolean hasDiskSpace(Device device, long lengthBytes) throws IOException {
         return device.usableBytes() >= RESERVED_BYTES + lengthBytes;
     }
 
@@ -145,11 +145,11 @@ public final class SegmentPreallocator implements AutoCloseable {
     @Nullable Shortage shortage() {
         Shortage found = shortage;
         try {
-            return found instanceof Shortage.DiskFull && hasSpace(device, STEP_BYTES)
+            return found instanceof Shortage.DiskFull && hasDiskSpace(device, STEP_BYTES)
                     ? null
                     : found;
         } catch (IOException e) {
-            return new Shortage.Refused(e.toString());
+            return new Shortage.Rejected(e.toString());
         }
     }
 
@@ -172,10 +172,10 @@ public final class SegmentPreallocator implements AutoCloseable {
     boolean leavesSpaceForVotes(long end) {
         try {
             return end + VOTES_BYTES <= allocatedEnd
-                    || hasSpace(device, STEP_BYTES)
+                    || hasDiskSpace(device, STEP_BYTES)
                     || recordFullDisk(end);
         } catch (IOException e) {
-            return recordShortage(end, new Shortage.Refused(e.toString()), e.toString());
+            return recordShortage(end, new Shortage.Rejected(e.toString()), e.toString());
         }
     }
 
@@ -243,11 +243,11 @@ public final class SegmentPreallocator implements AutoCloseable {
     /** Like {@link #isWritable}, but checks the free space on any file system. */
     boolean hasSpaceToOverwrite(long end, long lengthBytes) {
         try {
-            if (!hasSpace(device, lengthBytes)) {
+            if (!hasDiskSpace(device, lengthBytes)) {
                 return recordFullDisk(end);
             }
         } catch (IOException e) {
-            return recordShortage(end, new Shortage.Refused(e.toString()), e.toString());
+            return recordShortage(end, new Shortage.Rejected(e.toString()), e.toString());
         }
         clearShortage();
         return true;
@@ -261,7 +261,7 @@ public final class SegmentPreallocator implements AutoCloseable {
     void noteFullDisk(long end, IOException failure) throws IOException {
         Shortage found = Shortage.of(failure, device, STEP_BYTES);
         String text = String.valueOf(failure.getMessage());
-        if (found instanceof Shortage.Refused
+        if (found instanceof Shortage.Rejected
                 && DISK_FULL_MESSAGES.stream().noneMatch(text::contains)) {
             throw failure;
         }
@@ -284,7 +284,7 @@ public final class SegmentPreallocator implements AutoCloseable {
         try {
             while (allocatedEnd < end) {
                 int step = (int) Math.min(STEP_BYTES, capacity - allocatedEnd);
-                if (!hasSpace(device, step)) {
+                if (!hasDiskSpace(device, step)) {
                     return recordFullDisk(end);
                 }
                 fillTo(allocatedEnd + step);

@@ -41,7 +41,7 @@ final class SegmentRollCarryOver {
     }
 
     private long lengthOfStates() {
-        return states.isEmpty() ? 0 : FrameEncoder.lengthOfReplicas(states);
+        return states.isEmpty() ? 0 : FrameEncoder.lengthOfReplicaStates(states);
     }
 
     /**
@@ -64,7 +64,7 @@ final class SegmentRollCarryOver {
         DeviceFile file = files.device().openForReading(segment.dataFile());
         try (ValidFrameFinder search = new ValidFrameFinder(segment, file)) {
             for (PartitionLog log : logs) {
-                for (UncommittedEntry entry : log.unconfirmed()) {
+                for (UncommittedEntry entry : log.uncommittedEntries()) {
                     ByteBuffer frame = frameAt(search, entry.fileOffset(), erasures);
                     entries.add(new CarriedEntry(log, entry, frame));
                 }
@@ -75,18 +75,18 @@ final class SegmentRollCarryOver {
 
     private static ByteBuffer frameAt(
             ValidFrameFinder search, long fileOffset, TombstoneSet erasures) throws IOException {
-        if (search.look(fileOffset) != Verdict.VALID) {
-            throw search.problemAt(fileOffset);
+        if (search.validateAt(fileOffset) != Verdict.VALID) {
+            throw search.corruptionErrorAt(fileOffset);
         }
         FrameReader stored = search.frame();
         int length = stored.storedBytes();
         ByteBuffer frame = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-        if (erasures.concernAny(stored)) {
+        if (erasures.coversAnyEvent(stored)) {
             new FrameEraser()
-                    .putWithout(
+                    .writeErased(
                             stored,
-                            erasures::erase,
-                            erasures::expire,
+                            erasures::isErased,
+                            erasures::isExpired,
                             (int) stored.lengthBytes(),
                             frame,
                             new FrameStamp(stored.segment(), fileOffset, 0, 0));
@@ -113,15 +113,16 @@ final class SegmentRollCarryOver {
         FrameEncoder encoder = new FrameEncoder();
         ByteBuffer all = segment.reserve((int) lengthBytes); // one write for all frames
         if (!states.isEmpty()) {
-            encoder.encodeReplicas(all, stamp(segment, /* watermark= */ 0), states);
+            encoder.encodeReplicaStates(all, stamp(segment, /* watermark= */ 0), states);
         }
         for (CarriedEntry carried : entries) {
             ByteBuffer buffer = segment.reserve(carried.frame.remaining());
-            FrameStamp stamp = stamp(segment, carried.log.watermark().end());
+            FrameStamp stamp = stamp(segment, carried.log.watermark().endSequence());
             int start = buffer.position();
             buffer.put(carried.frame);
-            encoder.restamp(buffer, start, stamp);
-            carried.log.move(carried.entry, segment.segment().segmentNumber(), stamp.fileOffset());
+            encoder.updateStampAndChecksums(buffer, start, stamp);
+            carried.log.relocateEntry(
+                    carried.entry, segment.segment().segmentNumber(), stamp.fileOffset());
         }
         boolean isWritten = segment.write();
         segment.sync();

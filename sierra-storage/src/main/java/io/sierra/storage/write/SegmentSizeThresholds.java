@@ -22,12 +22,12 @@ public record SegmentSizeThresholds(
     public static final int INDEX_BYTES_PER_EVENT = 110;
 
     /** Returns the number of events at which a segment is rolled. */
-    public long segmentEvents() {
+    public long maxEventsPerSegment() {
         return (long) maxEvents * maxParts;
     }
 
     /** Returns these thresholds, lowered so that in-memory indexes fit in {@code indexBytes}. */
-    public SegmentSizeThresholds within(long indexBytes, int bucketCount) {
+    public SegmentSizeThresholds withMemoryLimit(long indexBytes, int bucketCount) {
         long events = indexBytes / bucketCount / BucketWriter.MAX_INDEXES / INDEX_BYTES_PER_EVENT;
         return new SegmentSizeThresholds(
                 spareAfterBytes, sealAtCloseBytes, Math.clamp(events, 1, maxEvents), maxParts);

@@ -64,7 +64,9 @@ public final class SegmentWriter implements AutoCloseable {
 
     @Published private volatile boolean waitsForRoom;
 
-    /** Appends at durable offset {@code end}; {@code buffer} is from {@link #newBatch}. */
+    /**
+     * Appends at durable offset {@code end}; {@code buffer} is from {@link #allocateBatchBuffer}.
+     */
     SegmentWriter(
             SegmentId segment,
             DeviceFile file,
@@ -83,13 +85,13 @@ public final class SegmentWriter implements AutoCloseable {
         this.batch = buffer;
     }
 
-    public static ByteBuffer newBatch(long segmentSizeBytes) {
+    public static ByteBuffer allocateBatchBuffer(long segmentSizeBytes) {
         return ByteBuffer.allocateDirect((int) Math.min(BATCH_BYTES, segmentSizeBytes))
                 .order(ByteOrder.LITTLE_ENDIAN);
     }
 
     /** Sets the log's last bytes, which {@link #write} must make durable before anything else. */
-    public void rewriteFirst(@Nullable ByteBuffer tail) {
+    public void setTailToRewrite(@Nullable ByteBuffer tail) {
         unsyncedTail = tail;
     }
 
@@ -111,7 +113,7 @@ public final class SegmentWriter implements AutoCloseable {
     }
 
     /** Exclusive end of the frames in the file. */
-    public long writtenEnd() {
+    public long writtenEndOffset() {
         return writtenEnd;
     }
 
@@ -274,7 +276,7 @@ public final class SegmentWriter implements AutoCloseable {
 
     /** Throws if the file is no longer at its path, so that a restart would not find it. */
     void checkFilesInPlace() throws IOException {
-        if (!file.isInPlace()) {
+        if (!file.isStillAtPath()) {
             throw new IOException(file.name() + " was deleted, replaced or unmounted");
         }
     }

@@ -17,7 +17,7 @@ final class ArchiveBlockedAppendQueueTest {
 
     private record Caller(String name) implements AppendSink {
         @Override
-        public void completed(AppendRequest request, AppendResult result) {}
+        public void onCompleted(AppendRequest request, AppendResult result) {}
 
         @Override
         public void flush() {}
@@ -44,7 +44,7 @@ final class ArchiveBlockedAppendQueueTest {
         List<AppendRequest> retried = new ArrayList<>();
 
         for (int round = 1; round <= 3; round++) {
-            forOne.renew();
+            forOne.restart();
             queue.retry(retried::add, forOne);
             assertThat(retried).hasSize(round);
         }

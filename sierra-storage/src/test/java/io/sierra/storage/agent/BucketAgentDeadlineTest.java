@@ -39,7 +39,7 @@ final class BucketAgentDeadlineTest {
     private final AppendSink sink =
             new AppendSink() {
                 @Override
-                public void completed(AppendRequest request, AppendResult result) {
+                public void onCompleted(AppendRequest request, AppendResult result) {
                     answers.add(result);
                 }
 
@@ -59,7 +59,7 @@ final class BucketAgentDeadlineTest {
         store = EventStore.open(device, TestOptions.smallSegments(1, 1));
         deadlines =
                 new DeadlineService(
-                        List.of(store.engine().buckets().getFirst().deadlines()),
+                        List.of(store.engine().buckets().getFirst().deadlineScheduler()),
                         store.partitioning(),
                         store.engine().reader(),
                         device,
@@ -137,8 +137,9 @@ final class BucketAgentDeadlineTest {
         assertThat(append(NewEvent.of("order", "Paid", "")))
                 .isInstanceOfSatisfying(
                         AppendResult.Refused.class,
-                        refused ->
-                                assertThat(refused.failure()).isInstanceOf(Failure.DiskFull.class));
+                        rejected ->
+                                assertThat(rejected.failure())
+                                        .isInstanceOf(Failure.DiskFull.class));
         assertThat(names("order")).containsExactly("Placed");
         assertThat(deadlines.status().pending()).isEqualTo(2);
 
@@ -163,7 +164,7 @@ final class BucketAgentDeadlineTest {
         assertThat(names("unpaid")).containsExactly("Placed");
         assertThat(deadlines.status().overdueMillis()).isZero();
 
-        state = state.firingOldDeadlines();
+        state = state.withOldDeadlinesEnabled();
         roundsUntil(() -> deadlines.status().fired() == 2);
 
         assertThat(names("paid")).containsExactly("Placed", "Paid");
@@ -181,7 +182,7 @@ final class BucketAgentDeadlineTest {
         roundsUntil(() -> deadlines.status().pending() == 1);
         append(NewEvent.of("other", "Placed", ""));
 
-        state = state.firingOldDeadlines();
+        state = state.withOldDeadlinesEnabled();
         if (hasRound) {
             round();
         }
@@ -203,7 +204,7 @@ final class BucketAgentDeadlineTest {
                 new Deadline(/* isRelative= */ true, 60_000, "Expired".getBytes(UTF_8), NONE, NONE);
         offer(NewEvent.of("old", "Placed", ""), deadline.toRecord(StreamId.of("old"), null));
         var _ = agent.doWork(nanos);
-        state = state.firingOldDeadlines();
+        state = state.withOldDeadlinesEnabled();
         restart();
         millis += 60_000;
 
@@ -213,13 +214,13 @@ final class BucketAgentDeadlineTest {
     @Test
     void sealedStore_firesNoDeadline_untilItIsUnsealed() throws IOException {
         place("order", 0);
-        state = state.replacedAt(millis);
+        state = state.withReplacementTime(millis);
         millis += 60_000;
         round();
         round();
         assertThat(names("order")).containsExactly("Placed");
 
-        state = state.unsealed();
+        state = state.withSealRemoved();
         round();
 
         assertThat(names("order")).containsExactly("Placed", "Expired");

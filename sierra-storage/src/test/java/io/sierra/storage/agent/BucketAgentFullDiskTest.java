@@ -35,7 +35,7 @@ final class BucketAgentFullDiskTest {
     private final AppendSink sink =
             new AppendSink() {
                 @Override
-                public void completed(AppendRequest request, AppendResult result) {
+                public void onCompleted(AppendRequest request, AppendResult result) {
                     answers.add(result);
                 }
 

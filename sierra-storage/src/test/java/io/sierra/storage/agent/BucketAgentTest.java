@@ -50,7 +50,7 @@ final class BucketAgentTest {
     private final AppendSink sink =
             new AppendSink() {
                 @Override
-                public void completed(AppendRequest request, AppendResult result) {
+                public void onCompleted(AppendRequest request, AppendResult result) {
                     assertThat(result).isInstanceOf(AppendResult.Appended.class);
                     syncsAtAnswer.add(syncs());
                 }
@@ -91,12 +91,12 @@ final class BucketAgentTest {
                 /* times= */ 1000,
                 () -> {
                     if (Thread.currentThread().equals(writer)) {
-                        visibleAtSync.add(store.engine().bucket(0).watermark(0).end());
+                        visibleAtSync.add(store.engine().bucket(0).watermark(0).endSequence());
                     }
                 });
         append(agent, start);
         assertThat(visibleAtSync).containsOnly(1L);
-        assertThat(store.engine().bucket(0).watermark(0).end()).isEqualTo(2);
+        assertThat(store.engine().bucket(0).watermark(0).endSequence()).isEqualTo(2);
     }
 
     @Test
@@ -156,7 +156,7 @@ final class BucketAgentTest {
         AppendSink failing =
                 new AppendSink() {
                     @Override
-                    public void completed(AppendRequest request, AppendResult result) {
+                    public void onCompleted(AppendRequest request, AppendResult result) {
                         throw new OutOfMemoryError("planted");
                     }
 
@@ -177,7 +177,7 @@ final class BucketAgentTest {
         AppendSink recording =
                 new AppendSink() {
                     @Override
-                    public void completed(AppendRequest request, AppendResult result) {
+                    public void onCompleted(AppendRequest request, AppendResult result) {
                         versions.add(((AppendResult.Appended) result).firstPartitionSequence());
                     }
 
@@ -194,7 +194,7 @@ final class BucketAgentTest {
         for (int done = 2; done <= 70; done += 2) {
             assertThat(agent.doWork(start, forTwo)).isEqualTo(2);
             assertThat(versions).hasSize(done);
-            assertThat(agent.queued()).isEqualTo(70 - done);
+            assertThat(agent.queuedAppendCount()).isEqualTo(70 - done);
         }
         assertThat(versions).isEqualTo(LongStream.range(0, 70).boxed().toList());
     }
@@ -202,8 +202,8 @@ final class BucketAgentTest {
     @Test
     void slowTasks_doNotStarveAppends() {
         BucketAgent agent = agent(SyncPolicy.ALWAYS);
-        CompletableFuture<Void> first = agent.look();
-        CompletableFuture<Void> second = agent.look();
+        CompletableFuture<Void> first = agent.runMaintenance();
+        CompletableFuture<Void> second = agent.runMaintenance();
         offer(agent, sink);
         AtomicLong nanos = new AtomicLong();
 
@@ -220,7 +220,7 @@ final class BucketAgentTest {
         for (int i = 0; i < BucketAgent.MAILBOX_CAPACITY; i++) {
             offer(agent, sink);
         }
-        BackPressureCounts counts = store.engine().buckets().getFirst().backPressure();
+        BackPressureCounts counts = store.engine().buckets().getFirst().backPressureCounts();
         assertThat(counts.get(Cause.WRITER_QUEUE)).isZero();
         PartitionKey key = event().streamId().defaultPartitionKey();
         AppendRequest request = new AppendRequest(key, List.of(event()), List.of(), sink) {};

@@ -88,6 +88,6 @@ final class LazySyncPolicyTest {
     private static void acknowledge(TestStore disk, int partitionId, String payload)
             throws IOException {
         disk.writeUnsynced(partitionId, payload);
-        disk.confirmUnsynced();
+        disk.commitUnsynced();
     }
 }

@@ -33,7 +33,7 @@ final class MailboxTest {
         INSTANCE;
 
         @Override
-        public void completed(AppendRequest request, AppendResult result) {}
+        public void onCompleted(AppendRequest request, AppendResult result) {}
 
         @Override
         public void flush() {}

@@ -39,7 +39,7 @@ final class ArchiveOwnershipGuardTest {
             restore("restored", cold);
             Path started = Files.move(home.resolve("restored"), home.resolve("started"));
             try (Device store = FileDevice.open(started)) {
-                ArchiveOwnershipTransferMarker.onStart(store);
+                ArchiveOwnershipTransferMarker.recordFirstStartup(store);
             }
 
             Path later = Files.move(started, home.resolve("later"));

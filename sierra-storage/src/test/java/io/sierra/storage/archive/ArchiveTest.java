@@ -101,7 +101,7 @@ final class ArchiveTest extends ArchiveTestBase {
 
     private void assertVerifies(Device files) throws IOException {
         CheckFindingRecorder recorder = new CheckFindingRecorder();
-        new StoreCheck(StoreFiles.of(files, store.engine().meta()), recorder).verify(1);
+        new StoreCheck(StoreFiles.of(files, store.engine().metadata()), recorder).verify(1);
         assertThat(recorder.findings).isEmpty();
     }
 
@@ -193,7 +193,7 @@ final class ArchiveTest extends ArchiveTestBase {
 
         assertThat(archiver.status().archivedSegments()).isOne();
         CheckFindingRecorder scrub = new CheckFindingRecorder();
-        new StoreCheck(StoreFiles.of(disk, store.engine().meta()), scrub).scrub();
+        new StoreCheck(StoreFiles.of(disk, store.engine().metadata()), scrub).scrub();
         assertThat(scrub.findings)
                 .singleElement()
                 .satisfies(finding ->
@@ -217,7 +217,7 @@ final class ArchiveTest extends ArchiveTestBase {
         for (Device mounted : List.of(archive, new MemoryDevice())) {
             disk.mount(MOUNT, mounted);
             CheckFindingRecorder scrub = new CheckFindingRecorder();
-            new StoreCheck(StoreFiles.of(disk, store.engine().meta()), scrub).scrub();
+            new StoreCheck(StoreFiles.of(disk, store.engine().metadata()), scrub).scrub();
             assertThat(scrub.findings).isEmpty();
         }
     }
@@ -363,14 +363,14 @@ final class ArchiveTest extends ArchiveTestBase {
             throws IOException {
         Path buckets = home.resolve("buckets");
         Files.createDirectories(buckets.resolve("0"));
-        String identity = FileDevice.open(home).identityOf("buckets");
+        String identity = FileDevice.open(home).directoryIdentityOf("buckets");
         Files.writeString(buckets.resolve("0/file"), "客户");
-        assertThat(FileDevice.open(home).identityOf("buckets")).isEqualTo(identity);
+        assertThat(FileDevice.open(home).directoryIdentityOf("buckets")).isEqualTo(identity);
 
         Path old = Files.move(buckets, home.resolve("old"));
         Files.copy(old, buckets, StandardCopyOption.COPY_ATTRIBUTES);
 
-        assertThat(FileDevice.open(home).identityOf("buckets")).isNotEqualTo(identity);
+        assertThat(FileDevice.open(home).directoryIdentityOf("buckets")).isNotEqualTo(identity);
     }
 
     /** Kills the process, or cuts the power of both disks, before each I/O operation in turn. */
@@ -498,17 +498,17 @@ final class ArchiveTest extends ArchiveTestBase {
         restart();
         ReplicatedLogs logs = store.engine().bucket(0).replicatedLogs();
         disk.mount(MOUNT, null);
-        while (!logs.history().isLocated(0, EVENTS)) {
-            var _ = logs.history().poll();
+        while (!logs.catchUpReader().checkOrStartLocate(0, EVENTS)) {
+            var _ = logs.catchUpReader().poll();
         }
         assertThat(logs.read(0, EVENTS, 0)).hasSize(1);
         for (int i = 0; i < 20; i++) {
-            assertThat(logs.history().isLocated(0, 2)).isFalse();
+            assertThat(logs.catchUpReader().checkOrStartLocate(0, 2)).isFalse();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
         Set<Thread> waiting = slowDownTheArchive();
 
-        while (!logs.history().isLocated(0, 2)) {
+        while (!logs.catchUpReader().checkOrStartLocate(0, 2)) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
         }
 
@@ -524,7 +524,7 @@ final class ArchiveTest extends ArchiveTestBase {
 
         restart();
         CheckFindingRecorder scrub = new CheckFindingRecorder();
-        StoreFiles files = StoreFiles.of(disk, store.engine().meta());
+        StoreFiles files = StoreFiles.of(disk, store.engine().metadata());
         new StoreCheck(files, scrub).scrub();
 
         assertThat(StoreCheck.bytesToScrub(files)).isLessThan(StoreOptions.MIN_SEGMENT_BYTES);
@@ -551,9 +551,9 @@ final class ArchiveTest extends ArchiveTestBase {
         disk.flipBits(TestStore.dataFile(2), fileOffset, 1);
         CheckFindingRecorder scrub = new CheckFindingRecorder();
 
-        new StoreCheck(StoreFiles.of(disk, store.engine().meta()), scrub).scrub();
+        new StoreCheck(StoreFiles.of(disk, store.engine().metadata()), scrub).scrub();
 
-        new StoreCheck(StoreFiles.of(disk, store.engine().meta()), scrub)
+        new StoreCheck(StoreFiles.of(disk, store.engine().metadata()), scrub)
                 .scrub(/* bucketId= */ 0, /* segmentNumber= */ 2);
 
         assertThat(scrub.findings).isNotEmpty().allMatch(finding -> finding.losses().isEmpty());

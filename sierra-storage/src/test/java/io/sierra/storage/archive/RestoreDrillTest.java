@@ -25,7 +25,7 @@ final class RestoreDrillTest {
     @Test
     void markedStore_writesNothingToColdStorage() throws IOException {
         try (ArchiveFixture cold = new ArchiveFixture(Duration.ZERO)) {
-            RestoreDrillArchiveGuard.mark(cold.disk);
+            RestoreDrillArchiveGuard.markAsDrill(cold.disk);
 
             assertThat(cold.runArchiver().problem()).contains("restore drill");
             assertThat(cold.archive.list("")).containsExactly(ColdStorageRoot.MARKER);
@@ -39,10 +39,10 @@ final class RestoreDrillTest {
     @Test
     void promotionByAnotherMember_needsNoRestart() throws IOException {
         try (ArchiveFixture cold = new ArchiveFixture(Duration.ZERO)) {
-            RestoreDrillArchiveGuard.mark(cold.disk);
+            RestoreDrillArchiveGuard.markAsDrill(cold.disk);
             assertThat(cold.runArchiver().archivedSegments()).isZero();
 
-            RestoreDrillArchiveGuard.unmark(cold.disk);
+            RestoreDrillArchiveGuard.removeDrillMarker(cold.disk);
 
             assertThat(cold.runArchiver().archivedSegments()).isEqualTo(2);
         }
@@ -59,15 +59,16 @@ final class RestoreDrillTest {
             AtomicFile.write(
                     archive,
                     id + "-0/" + ArchiveOwnerFile.NAME,
-                    TestEventFactory.utf8(original.identityOf("buckets") + "\n"));
-            assertThat(RestoreDrillArchiveGuard.objection(copy, id, archive)).isEmpty();
+                    TestEventFactory.utf8(original.directoryIdentityOf("buckets") + "\n"));
+            assertThat(RestoreDrillArchiveGuard.rejectionReason(copy, id, archive)).isEmpty();
 
             original.lock();
 
-            assertThat(RestoreDrillArchiveGuard.objection(copy, id, archive))
+            assertThat(RestoreDrillArchiveGuard.rejectionReason(copy, id, archive))
                     .contains("is a copy of");
-            assertThat(RestoreDrillArchiveGuard.objection(original, id, archive)).isEmpty();
-            assertThat(RestoreDrillArchiveGuard.objection(copy, new UUID(3, 4), archive)).isEmpty();
+            assertThat(RestoreDrillArchiveGuard.rejectionReason(original, id, archive)).isEmpty();
+            assertThat(RestoreDrillArchiveGuard.rejectionReason(copy, new UUID(3, 4), archive))
+                    .isEmpty();
         }
     }
 
@@ -77,35 +78,35 @@ final class RestoreDrillTest {
                 Device owner = FileDevice.open(home.resolve("owner"));
                 Device other = FileDevice.open(home.resolve("other"));
                 Device archive = FileDevice.open(home.resolve("archive"))) {
-            UUID id = running.engine().meta().storeId();
+            UUID id = running.engine().metadata().storeId();
             UUID ofReplacedDisk = new UUID(1, 2);
             for (UUID stored : List.of(id, ofReplacedDisk)) {
                 archive.createDirectories(stored + "-0");
                 AtomicFile.write(
                         archive,
                         stored + "-0/" + ArchiveOwnerFile.NAME,
-                        TestEventFactory.utf8(owner.identityOf("buckets") + "\n"));
+                        TestEventFactory.utf8(owner.directoryIdentityOf("buckets") + "\n"));
             }
-            assertThat(RestoreDrillArchiveGuard.objection(other, ofReplacedDisk, archive))
+            assertThat(RestoreDrillArchiveGuard.rejectionReason(other, ofReplacedDisk, archive))
                     .isEmpty();
 
             HistoryIdFile.CLONE.create(owner);
-            assertThat(RestoreDrillArchiveGuard.objection(other, id, archive))
+            assertThat(RestoreDrillArchiveGuard.rejectionReason(other, id, archive))
                     .as("the donor")
                     .isEmpty();
             assertThat(
-                            RestoreDrillArchiveGuard.objection(
-                                    other, StoreMetadata.storeIdOfEvents(id), archive))
+                            RestoreDrillArchiveGuard.rejectionReason(
+                                    other, StoreMetadata.storeIdOfLogicalCopy(id), archive))
                     .as("restored from a network backup")
                     .contains("is a copy of");
 
             HistoryIdFile.CLONE.create(other);
-            assertThat(RestoreDrillArchiveGuard.objection(other, id, archive))
+            assertThat(RestoreDrillArchiveGuard.rejectionReason(other, id, archive))
                     .as("another clone")
                     .isEmpty();
 
             CloneId.ofStore(owner).writeToStore(other);
-            assertThat(RestoreDrillArchiveGuard.objection(other, id, archive))
+            assertThat(RestoreDrillArchiveGuard.rejectionReason(other, id, archive))
                     .as("restored from a file backup")
                     .contains("is a copy of");
         }

@@ -125,8 +125,8 @@ final class UnmountedArchiveTest {
                             options,
                             InstantSource.system(),
                             new ArchiveGracePeriod(Duration.ZERO, System::nanoTime))
-                    .moveWhatIsDue();
-            assertThat(store.engine().bucket(0).archive().segments()).isEqualTo(3);
+                    .archiveDueSegments();
+            assertThat(store.engine().bucket(0).archiver().archivedSegmentCount()).isEqualTo(3);
         }
         Path copy = home.resolve("copy");
         try (Stream<Path> files = Files.walk(original)) {

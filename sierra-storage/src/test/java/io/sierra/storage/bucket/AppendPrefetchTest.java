@@ -54,23 +54,23 @@ final class AppendPrefetchTest {
                     expecting.bucket().hintAppend(append.key(), append.events());
                 }
                 expecting.bucket().prefetch();
-                boolean confirmInside = random.nextInt(4) == 0;
+                boolean commitInside = random.nextInt(4) == 0;
                 for (Append append : group) {
                     AppendResult expected = stage(plain, append);
                     AppendResult actual = stage(expecting, append);
                     assertThat(actual).as("group %d", n).isEqualTo(expected);
-                    if (confirmInside && random.nextInt(8) == 0) {
-                        plain.confirm();
-                        expecting.confirm();
+                    if (commitInside && random.nextInt(8) == 0) {
+                        plain.commit();
+                        expecting.commit();
                     }
                 }
                 if (random.nextBoolean()) { // otherwise some stay uncommitted
-                    plain.confirm();
-                    expecting.confirm();
+                    plain.commit();
+                    expecting.commit();
                 }
             }
-            plain.confirm();
-            expecting.confirm();
+            plain.commit();
+            expecting.commit();
             assertThat(expecting.bucket().status().segments()).isGreaterThan(5);
             for (int id = 0; id < PARTITIONS; id++) {
                 assertThat(expecting.payloads(id)).isEqualTo(plain.payloads(id)).isNotEmpty();
@@ -119,7 +119,7 @@ final class AppendPrefetchTest {
         BucketStore bucket = disk.bucket();
         while (true) {
             AppendResult result =
-                    bucket.stage(
+                    bucket.stageAppend(
                             append.key(),
                             append.events(),
                             BucketStore.ALONE_TERM,
@@ -127,7 +127,7 @@ final class AppendPrefetchTest {
             if (!(result instanceof AppendResult.Refused(Failure.MailboxFull _))) {
                 return result;
             }
-            disk.confirm(); // lets the segment be sealed
+            disk.commit(); // lets the segment be sealed
             PollingSupport.pause();
         }
     }

@@ -279,8 +279,8 @@ final class BucketLoadingTest {
         assertThat(append(store(), 1, "refused"))
                 .isInstanceOfSatisfying(
                         AppendResult.Refused.class,
-                        refused ->
-                                assertThat(refused.failure())
+                        rejected ->
+                                assertThat(rejected.failure())
                                         .isInstanceOf(Failure.PartitionFailed.class));
         assertThatThrownBy(() -> payloads(1)).isInstanceOf(PartitionFailedException.class);
         assertThatThrownBy(() -> store().get(new EventId(1, 0), _ -> true))
@@ -298,12 +298,12 @@ final class BucketLoadingTest {
     void plannedBytes_coverOnlySegmentsWithoutAnIndex() throws IOException {
         start();
 
-        Bucket.Loading progress = store().engine().buckets().get(1).progress();
+        Bucket.Loading progress = store().engine().buckets().get(1).loadingProgress();
         assertThat(progress.plannedBytes())
                 .isBetween(
                         (SEALED_SEGMENTS - 1) * StoreOptions.MIN_SEGMENT_BYTES,
                         (SEALED_SEGMENTS + 1) * StoreOptions.MIN_SEGMENT_BYTES);
-        assertThat(store().engine().buckets().get(0).progress().plannedBytes()).isZero();
+        assertThat(store().engine().buckets().get(0).loadingProgress().plannedBytes()).isZero();
         finishLoading();
         assertThat(progress.readBytes()).isEqualTo(progress.plannedBytes());
     }
@@ -311,7 +311,7 @@ final class BucketLoadingTest {
     @Test
     void open_rebuildsSynchronouslyOnlyWithinTheByteLimit() throws IOException {
         start();
-        long planned = store().engine().buckets().get(1).progress().plannedBytes();
+        long planned = store().engine().buckets().get(1).loadingProgress().plannedBytes();
         store().close();
         device = new FaultyDevice(disk.copy());
         running = EventStore.open(device, AT_ONCE.withMaxRebuildBytesAtOpen(planned));
@@ -422,7 +422,7 @@ final class BucketLoadingTest {
     void onChange_isCalledWhenTheBucketIsOpen() throws IOException {
         start();
         List<Bucket.State> seen = new ArrayList<>();
-        store().engine().buckets().get(1).onChange(() -> seen.add(state()));
+        store().engine().buckets().get(1).setStateListener(() -> seen.add(state()));
         device.faults().failAt(Operation.OPEN, "00001/segments/0000000001/data.evts");
         finishLoading();
         device.faults().heal();
@@ -476,7 +476,7 @@ final class BucketLoadingTest {
     @Test
     void progress_countsNoSegmentTwice() throws IOException {
         start();
-        Bucket.Loading progress = store().engine().buckets().get(1).progress();
+        Bucket.Loading progress = store().engine().buckets().get(1).loadingProgress();
         device.faults().failAt(Operation.CREATE, "00001/segments/0000000000/index");
         device.faults().failAt(Operation.CREATE_DIRECTORIES, "00001/segments/0000000000");
         device.faults().failAt(Operation.OPEN, "00001/segments/0000000002/data.evts");

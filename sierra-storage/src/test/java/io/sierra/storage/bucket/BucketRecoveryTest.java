@@ -100,7 +100,7 @@ final class BucketRecoveryTest {
                 disk.append(i, "first");
             }
             disk.append(2, "second");
-            disk.bucket().noteDurableEnd();
+            disk.bucket().writeDurableEndMarker();
             disk.kill();
             Frame body = disk.entry(0, 0);
             Frame header = disk.entry(0, 1);
@@ -174,7 +174,7 @@ final class BucketRecoveryTest {
     void corruptDurableEndMarker_keepsPartitionsWithLaterEntriesOnline() throws IOException {
         try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
-            disk.bucket().noteDurableEnd();
+            disk.bucket().writeDurableEndMarker();
             long note = disk.frames(0).getLast().start();
             disk.append(0, "a1");
             disk.append(1, "b0");
@@ -276,7 +276,7 @@ final class BucketRecoveryTest {
             disk.overwrite(0, bad, BLOCK, 0);
             for (int start = 0; start < 2; start++) {
                 assertThat(TestStore.reindex(disk.disk())).isEmpty();
-                assertThat(damagesOfNewest(disk)).isNotEmpty();
+                assertThat(corruptionsOfNewest(disk)).isNotEmpty();
                 disk.start();
                 disk.assertOffline(0);
                 disk.kill();
@@ -300,17 +300,17 @@ final class BucketRecoveryTest {
             disk.disk().create(notes).close();
 
             assertThat(TestStore.reindex(disk.disk())).isEmpty();
-            assertThat(damagesOfNewest(disk)).isNotEmpty();
+            assertThat(corruptionsOfNewest(disk)).isNotEmpty();
             disk.start();
             disk.assertOffline(0);
             disk.kill();
-            assertThat(damagesOfNewest(disk)).isNotEmpty();
+            assertThat(corruptionsOfNewest(disk)).isNotEmpty();
         }
     }
 
-    private static List<CorruptRange> damagesOfNewest(TestStore disk) throws IOException {
+    private static List<CorruptRange> corruptionsOfNewest(TestStore disk) throws IOException {
         StoreFiles files = StoreFiles.open(disk.disk());
-        return LogEnd.scan(files.walk(files.segments(0).getLast(), _ -> {})).damages();
+        return LogEnd.scan(files.walkFrames(files.segments(0).getLast(), _ -> {})).corruptions();
     }
 
     /** The bad block holds all events, and the only proof that the segment was fully created. */
@@ -487,7 +487,7 @@ final class BucketRecoveryTest {
     void corruptLastBatchOfAnIdleBucket_isNotATornTail() throws IOException {
         try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
-            disk.bucket().noteDurableEnd();
+            disk.bucket().writeDurableEndMarker();
             Frame rotten = disk.entry(0, 0);
             disk.kill();
             disk.flip(0, rotten.start() + HEADER_LENGTH);
@@ -501,7 +501,7 @@ final class BucketRecoveryTest {
         try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
             disk.restart();
-            disk.bucket().noteDurableEnd();
+            disk.bucket().writeDurableEndMarker();
             Frame rotten = disk.entry(0, 0);
             disk.kill();
             disk.flip(0, rotten.start() + HEADER_LENGTH);
@@ -549,7 +549,7 @@ final class BucketRecoveryTest {
     void truncatedTornTail_doesNotReappearAfterAFailedSync() throws IOException {
         try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a");
-            disk.bucket().noteDurableEnd(); // prevents a second write
+            disk.bucket().writeDurableEndMarker(); // prevents a second write
             // The torn frame and its replacement both end on a page boundary, so neither is padded.
             long start = disk.frames(0).getLast().end();
             long overhead = disk.entry(0, 0).end() - disk.entry(0, 0).start() - 8;
@@ -779,7 +779,7 @@ final class BucketRecoveryTest {
                         foreign.start());
             }
             disk.start();
-            assertThat(disk.bucket().damageOf(0)).contains("chain");
+            assertThat(disk.bucket().corruptionOf(0)).contains("chain");
             disk.assertOffline(0);
         }
     }

@@ -72,7 +72,7 @@ final class CorruptSuccessorSegmentTest {
         }
     }
 
-    private void damage(CorruptPart beginning) throws IOException {
+    private void corruptPart(CorruptPart beginning) throws IOException {
         if (beginning != CorruptPart.CHECKPOINT) {
             disk.flip(1, 4);
         }
@@ -84,7 +84,7 @@ final class CorruptSuccessorSegmentTest {
     @ParameterizedTest
     @EnumSource(CorruptPart.class)
     void intactSegment_keepsEveryPartitionOnline(CorruptPart beginning) throws IOException {
-        damage(beginning);
+        corruptPart(beginning);
 
         disk.start();
         assertThat(disk.findings()).isEmpty();
@@ -95,7 +95,7 @@ final class CorruptSuccessorSegmentTest {
     @ParameterizedTest
     @EnumSource(CorruptPart.class)
     void corruptLastEntry_takesOnlyItsPartitionOffline(CorruptPart beginning) throws IOException {
-        damage(beginning);
+        corruptPart(beginning);
         disk.flip(0, last.start() + 12);
 
         assertOnlyPartitionZeroIsOutOfService();
@@ -105,7 +105,7 @@ final class CorruptSuccessorSegmentTest {
     @ParameterizedTest
     @EnumSource(CorruptPart.class)
     void zeroedLastEntry_takesOnlyItsPartitionOffline(CorruptPart beginning) throws IOException {
-        damage(beginning);
+        corruptPart(beginning);
         disk.overwrite(0, last.start(), (int) (last.end() - last.start()), 0);
 
         assertOnlyPartitionZeroIsOutOfService();
@@ -116,7 +116,7 @@ final class CorruptSuccessorSegmentTest {
     void segmentEndOffset_isStillKnownIfTheNextCheckpointIsCorrupt() throws IOException {
         byte[] first = disk.bytesOf(0);
         byte[] second = disk.bytesOf(1);
-        damage(CorruptPart.HEADER);
+        corruptPart(CorruptPart.HEADER);
         disk.overwrite(0, last.start(), (int) (last.end() - last.start()), 0);
         disk.start();
         disk.awaitIndexes(); // without the last entry
@@ -124,7 +124,7 @@ final class CorruptSuccessorSegmentTest {
         disk.disk().delete("buckets/00000/damage.json");
         replace(0, first);
         replace(1, second);
-        damage(CorruptPart.CHECKPOINT);
+        corruptPart(CorruptPart.CHECKPOINT);
 
         disk.start();
         assertThat(disk.payloads(0)).hasSize(3);

@@ -59,7 +59,7 @@ final class CorruptionFoundDuringRequestTest {
             }
         }
         endSegment();
-        damage(INDEX);
+        corruptIndex(INDEX);
     }
 
     private static StoreOptions options(int segmentSizeBytes) {
@@ -76,7 +76,7 @@ final class CorruptionFoundDuringRequestTest {
     }
 
     /** Corrupts an entry of partition 0, and an index beyond the part that startup reads. */
-    private void damage(String index) throws IOException {
+    private void corruptIndex(String index) throws IOException {
         Frame lost = disk.entry(0, 1);
         disk.shutDown();
         disk.flip(0, lost.start() + LENGTH_OFFSET);
@@ -87,7 +87,9 @@ final class CorruptionFoundDuringRequestTest {
             }
         }
         disk.start();
-        assertThat(disk.bucket().damageOf(0)).as("the corruption has not been read yet").isNull();
+        assertThat(disk.bucket().corruptionOf(0))
+                .as("the corruption has not been read yet")
+                .isNull();
     }
 
     private static long keyHigh(String stream) {
@@ -123,8 +125,8 @@ final class CorruptionFoundDuringRequestTest {
         assertThat(append(STREAM))
                 .isInstanceOfSatisfying(
                         AppendResult.Refused.class,
-                        refused ->
-                                assertThat(refused.failure())
+                        rejected ->
+                                assertThat(rejected.failure())
                                         .isInstanceOf(Failure.PartitionFailed.class));
     }
 
@@ -147,7 +149,7 @@ final class CorruptionFoundDuringRequestTest {
             appendAll(Collections.nCopies(1_000, STREAM));
         }
         endSegment();
-        damage(INDEX.replace("stream.sidx", "partition.pidx"));
+        corruptIndex(INDEX.replace("stream.sidx", "partition.pidx"));
         for (int scan = 0; scan < 2; scan++) { // the second scan starts on an offline partition
             assertThatThrownBy(() ->
                             disk.store()

@@ -25,7 +25,7 @@ final class CorruptionOnReadTest implements CorruptionListener {
     }
 
     @Override
-    public void onDamagedFrame(int bucketId, long frameLocation) {
+    public void onCorruptFrame(int bucketId, long frameLocation) {
         told.add(
                 bucketId
                         + ": "
@@ -50,38 +50,38 @@ final class CorruptionOnReadTest implements CorruptionListener {
         disk.close();
     }
 
-    private Frame damageEntry(int segmentNumber, int n) throws IOException {
+    private Frame corruptEntry(int segmentNumber, int n) throws IOException {
         Frame entry = disk.entry(segmentNumber, n);
-        disk.store().engine().onDamage(this);
+        disk.store().engine().setCorruptionListener(this);
         disk.flip(segmentNumber, entry.end() - 9);
         return entry;
     }
 
-    private void readDamage() {
+    private void readCorruptFrame() {
         assertThatThrownBy(() -> disk.payloads(0)).isInstanceOf(CorruptSegmentException.class);
     }
 
     @Test
     void corruptFrameInSealedSegment_isReportedWithoutSideEffects() throws IOException {
-        Frame rotten = damageEntry(0, 0);
-        readDamage();
+        Frame rotten = corruptEntry(0, 0);
+        readCorruptFrame();
         assertThat(told)
                 .as("the catalogue, which is made in the background, may have met it too")
                 .containsOnly("0: 0@" + rotten.start());
-        assertThat(disk.bucket().damageOf(0)).isNull();
+        assertThat(disk.bucket().corruptionOf(0)).isNull();
     }
 
     @Test
     void corruptFrameInOpenSegment_isNotReportedToTheListener() throws IOException {
-        damageEntry(1, 1);
-        readDamage();
+        corruptEntry(1, 1);
+        readCorruptFrame();
         assertThat(told).isEmpty();
     }
 
     @Test
     void partitionGoingOffline_isReportedToTheListener() throws IOException {
-        disk.store().engine().onDamage(this);
-        disk.store().engine().reportDamage(1, "lost");
+        disk.store().engine().setCorruptionListener(this);
+        disk.store().engine().reportCorruption(1, "lost");
         assertThat(told).containsExactly("partition 1");
     }
 }

@@ -174,7 +174,7 @@ final class CrashPointsTest {
                 NO_SPARE,
                 running -> {
                     running.append("a");
-                    running.store.engine().bucket(0).noteDurableEnd();
+                    running.store.engine().bucket(0).writeDurableEndMarker();
                     running.append("b");
                     running.store.close();
                 });
@@ -205,7 +205,7 @@ final class CrashPointsTest {
                     running.store
                             .engine()
                             .bucket(0)
-                            .stage(key(0), List.of(event(0, "b")), BucketStore.ALONE_TERM, 0);
+                            .stageAppend(key(0), List.of(event(0, "b")), BucketStore.ALONE_TERM, 0);
                     running.store.engine().bucket(0).write();
                     running.store.close();
                 });
@@ -225,11 +225,11 @@ final class CrashPointsTest {
         running.store
                 .engine()
                 .bucket(0)
-                .stage(key(0), List.of(event(0, "torn")), BucketStore.ALONE_TERM, 0);
+                .stageAppend(key(0), List.of(event(0, "torn")), BucketStore.ALONE_TERM, 0);
         running.store
                 .engine()
                 .bucket(0)
-                .stage(key(1), List.of(event(1, "old")), BucketStore.ALONE_TERM, 0);
+                .stageAppend(key(1), List.of(event(1, "old")), BucketStore.ALONE_TERM, 0);
         running.store.engine().bucket(0).write();
         MemoryDevice killed = disk.copy();
         killed.flipBits(lastSegment(disk).dataFile(), torn + 20, 1);

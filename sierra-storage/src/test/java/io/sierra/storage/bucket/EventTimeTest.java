@@ -27,7 +27,7 @@ final class EventTimeTest {
                 new MemoryDevice(),
                 TestOptions.smallSegments(2, 2),
                 SegmentSizeThresholds.DEFAULT,
-                BackgroundExecutors.threads(),
+                BackgroundExecutors.withDedicatedThreads(),
                 InstantSource.fixed(Instant.ofEpochMilli(millis)),
                 /* seed= */ 1);
     }
@@ -52,7 +52,7 @@ final class EventTimeTest {
     private static void commit(BucketStore bucket) throws IOException {
         bucket.write();
         bucket.sync();
-        bucket.drainStaged(bucket::confirm);
+        bucket.drainStagedLogEnds(bucket::commit);
     }
 
     private static List<Long> times(EventStore store, int partitionId) throws IOException {
@@ -96,15 +96,15 @@ final class EventTimeTest {
             BucketStore replica = follower.engine().bucket(0);
             leader.engine()
                     .bucket(0)
-                    .onAppended(
+                    .setAppendListener(
                             entry -> assertThat(replica.replicatedLogs().append(entry)).isTrue());
             append(leader, 0, NewEvent.NOW);
             append(leader, 0, 950);
             commit(replica);
-            replica.forgetAppends(0);
+            replica.clearAppendCaches(0);
 
             List<NewEvent> events = List.of(TestStore.event(0, ""));
-            assertThat(replica.stage(TestStore.key(0), events, BucketStore.ALONE_TERM, 5))
+            assertThat(replica.stageAppend(TestStore.key(0), events, BucketStore.ALONE_TERM, 5))
                     .isInstanceOf(AppendResult.Appended.class);
             commit(replica);
 

@@ -13,7 +13,7 @@ final class EventTimestampClockTest {
 
     private long assignAt(long millis) {
         nowMillis = millis;
-        return clock.assign(millis, /* afterNanos= */ 0);
+        return clock.nextTimestampNanos(millis, /* afterNanos= */ 0);
     }
 
     @Test
@@ -21,8 +21,8 @@ final class EventTimestampClockTest {
         assertThat(assignAt(5_000)).isEqualTo(5_000_000_001L);
         assertThat(assignAt(5_000)).isEqualTo(5_000_000_002L);
         assertThat(assignAt(5_001)).isEqualTo(5_001_000_001L);
-        assertThat(clock.assign(5_001, 5_001_999_999L)).isEqualTo(5_002_000_001L);
-        assertThat(clock.assign(5_002, 5_002_499_999L)).isEqualTo(5_003_000_001L);
+        assertThat(clock.nextTimestampNanos(5_001, 5_001_999_999L)).isEqualTo(5_002_000_001L);
+        assertThat(clock.nextTimestampNanos(5_002, 5_002_499_999L)).isEqualTo(5_003_000_001L);
     }
 
     @Test
@@ -34,13 +34,13 @@ final class EventTimestampClockTest {
     @Test
     void stalledCaller_doesNotSetTheClockBack() {
         assertThat(assignAt(5_000))
-                .isLessThan(clock.assign(/* nowMillis= */ 1, /* afterNanos= */ 0));
+                .isLessThan(clock.nextTimestampNanos(/* nowMillis= */ 1, /* afterNanos= */ 0));
     }
 
     @Test
     void timeOfAnotherNode_isFollowedUnlessItIsFarAhead() {
-        assertThat(clock.assign(5_000, 6_000_000_007L)).isEqualTo(5_000_000_001L);
-        assertThat(clock.assign(5_000, 5_999_000_007L)).isEqualTo(5_999_000_008L);
+        assertThat(clock.nextTimestampNanos(5_000, 6_000_000_007L)).isEqualTo(5_000_000_001L);
+        assertThat(clock.nextTimestampNanos(5_000, 5_999_000_007L)).isEqualTo(5_999_000_008L);
     }
 
     @Test
@@ -48,7 +48,7 @@ final class EventTimestampClockTest {
         assertThat(
                         LongStream.range(0, 20_000)
                                 .parallel()
-                                .map(_ -> clock.assign(5_000, 0))
+                                .map(_ -> clock.nextTimestampNanos(5_000, 0))
                                 .distinct()
                                 .count())
                 .isEqualTo(20_000);

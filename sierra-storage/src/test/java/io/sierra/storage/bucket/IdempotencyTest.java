@@ -41,18 +41,18 @@ final class IdempotencyTest {
         }
 
         AppendResult append(PartitionKey key, NewEvent... events) {
-            return bucket().stage(key, List.of(events), BucketStore.ALONE_TERM, 1_000);
+            return bucket().stageAppend(key, List.of(events), BucketStore.ALONE_TERM, 1_000);
         }
 
         AppendResult appendReportingIdConflictLast(NewEvent event) {
-            return bucket().stage(
+            return bucket().stageAppend(
                             new BucketStore.PlainTransaction(
                                     key(0),
                                     List.of(event),
                                     /* checks= */ List.of(),
                                     /* reportsIdConflictLast= */ true),
                             new BucketStore.Leader(
-                                    BucketStore.ALONE_TERM, 1_000, /* refusesNew= */ null));
+                                    BucketStore.ALONE_TERM, 1_000, /* newAppendRejection= */ null));
         }
 
         private BucketStore bucket() {
@@ -63,7 +63,7 @@ final class IdempotencyTest {
             if (between == RetryGap.NOTHING) {
                 return;
             }
-            confirm();
+            commit();
             switch (between) {
                 case NOTHING, CONFIRMATION -> {}
                 case RESTART -> disk.restart();
@@ -72,8 +72,8 @@ final class IdempotencyTest {
             }
         }
 
-        private void confirm() throws IOException {
-            disk.confirm();
+        private void commit() throws IOException {
+            disk.commit();
         }
 
         private void rollOver(int times) throws IOException {
@@ -81,14 +81,14 @@ final class IdempotencyTest {
                 while (bucket().status().segments() < segments) {
                     assertThat(append(key(1), event("filler", "x".repeat(60_000))))
                             .isInstanceOf(AppendResult.Appended.class);
-                    confirm();
+                    commit();
                 }
                 disk.awaitIndexes();
             }
         }
 
         long watermark(int partitionId) {
-            return bucket().watermark(partitionId).end();
+            return bucket().watermark(partitionId).endSequence();
         }
 
         @Override
@@ -120,7 +120,7 @@ final class IdempotencyTest {
                 NewEvent repeat = with(event("a", id(1), "x"), expected, 555);
                 assertThat(batch.append(key(0), repeat)).isEqualTo(first);
             }
-            batch.confirm();
+            batch.commit();
             assertThat(batch.watermark(0)).isEqualTo(2);
         }
     }
@@ -131,7 +131,7 @@ final class IdempotencyTest {
         String payload = "x".repeat(20_001);
         try (Batch batch = new Batch()) {
             AppendResult first = batch.append(key(0), event("a", id(1), payload));
-            batch.confirm();
+            batch.commit();
 
             assertThat(batch.append(key(0), event("a", id(1), payload))).isEqualTo(first);
             for (int at : new int[] {0, 8_191, 8_192, 16_384, 20_000}) {
@@ -161,7 +161,7 @@ final class IdempotencyTest {
             PartitionKey otherKey =
                     new PartitionKey(99, key(0).leastSignificantBits()); // in the same partition
             assertConflict(batch.append(otherKey, event), id(1), "a", 1);
-            batch.confirm();
+            batch.commit();
             assertThat(batch.watermark(0)).isEqualTo(2);
         }
     }
@@ -188,7 +188,7 @@ final class IdempotencyTest {
             assertConflict(batch.appendReportingIdConflictLast(probe), id(1), "a", 0);
             NewEvent repeat = with(event("a", id(1), "x"), new ExpectedVersion.Exactly(99), 555);
             assertThat(batch.appendReportingIdConflictLast(repeat)).isEqualTo(first);
-            batch.confirm();
+            batch.commit();
             assertThat(batch.watermark(0)).isEqualTo(1);
         }
     }
@@ -215,7 +215,7 @@ final class IdempotencyTest {
                     id(1),
                     "a",
                     0);
-            batch.confirm();
+            batch.commit();
             assertThat(batch.watermark(0)).as("nothing of these was written").isEqualTo(4);
         }
     }
@@ -264,7 +264,7 @@ final class IdempotencyTest {
                 assertThat(((AppendResult.Refused) result).failure())
                         .isInstanceOf(Failure.InvalidArgument.class);
             }
-            batch.confirm();
+            batch.commit();
             assertThat(batch.watermark(0)).isEqualTo(1);
         }
     }

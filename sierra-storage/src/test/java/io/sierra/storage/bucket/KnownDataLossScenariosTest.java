@@ -105,10 +105,10 @@ final class KnownDataLossScenariosTest {
         void transactionThatDoesNotFit_movesWhollyToTheNextSegment() throws IOException {
             try (TestStore disk = partlyFilled()) {
                 int entries = disk.entries(0);
-                disk.bucket().stage(key(0), THREE_EVENTS, BucketStore.ALONE_TERM, 0);
+                disk.bucket().stageAppend(key(0), THREE_EVENTS, BucketStore.ALONE_TERM, 0);
                 disk.bucket().write();
                 assertThat(disk.payloads(0)).as("not acknowledged yet").containsExactly("before");
-                disk.confirm();
+                disk.commit();
                 assertThat(disk.payloads(0)).hasSize(4).startsWith("before", "first");
                 assertThat(disk.entries(0)).isEqualTo(entries);
                 assertThat(disk.entries(1)).isEqualTo(1);
@@ -149,8 +149,8 @@ final class KnownDataLossScenariosTest {
                 assertThat(disk.store().append(key(0), THREE_EVENTS))
                         .isInstanceOfSatisfying(
                                 AppendResult.Refused.class,
-                                refused ->
-                                        assertThat(refused.failure())
+                                rejected ->
+                                        assertThat(rejected.failure())
                                                 .isInstanceOf(Failure.DiskFull.class));
                 assertThat(disk.payloads(0)).containsExactly("before");
                 disk.disk().setUsableBytes(1L << 40);
@@ -203,9 +203,10 @@ final class KnownDataLossScenariosTest {
         /** Appends one batch as a server does. The batch fills the segment midway. */
         private static Void appendOverARollOver(TestStore disk) throws IOException {
             for (int i = 0; i < 8; i++) {
-                disk.bucket().stage(key(0), List.of(event(0, LARGE)), BucketStore.ALONE_TERM, 0);
+                disk.bucket()
+                        .stageAppend(key(0), List.of(event(0, LARGE)), BucketStore.ALONE_TERM, 0);
             }
-            disk.confirm();
+            disk.commit();
             return null;
         }
 
@@ -360,7 +361,7 @@ final class KnownDataLossScenariosTest {
                     disk.append(0, LARGE);
                     disk.append(key(1), List.of(event(1, "a"), event(1, "b")));
                     if (round % 4 == 3) {
-                        disk.bucket().noteDurableEnd();
+                        disk.bucket().writeDurableEndMarker();
                         disk.awaitIndexes();
                         disk.restart();
                     }
@@ -413,7 +414,7 @@ final class KnownDataLossScenariosTest {
             }
             disk.append(0, "last");
             disk.awaitIndexes();
-            disk.bucket().noteDurableEnd();
+            disk.bucket().writeDurableEndMarker();
             disk.shutDown();
             return disk;
         }
@@ -470,7 +471,7 @@ final class KnownDataLossScenariosTest {
                 disk.faults().failOnce(Operation.SYNC, 1);
                 for (int i = 0; i < 3; i++) {
                     assertThat(disk.tryAppend(i % 2, "refused"))
-                            .isEqualTo(disk.bucket().writeFailed());
+                            .isEqualTo(disk.bucket().writeFailureResult());
                     assertThat(disk.payloads(0)).containsExactly("told");
                     assertThat(disk.payloads(1)).isEmpty();
                 }
@@ -510,7 +511,7 @@ final class KnownDataLossScenariosTest {
                     disk.awaitIndexes();
                     int events = disk.payloads(0).size();
                     disk.shutDown();
-                    damage(disk, name, flaw);
+                    corruptFile(disk, name, flaw);
                     disk.start();
                     assertThat(disk.payloads(0)).hasSize(events);
                     StreamId stream = StreamId.of("stream-0");
@@ -537,7 +538,8 @@ final class KnownDataLossScenariosTest {
             }
         }
 
-        private static void damage(TestStore disk, String name, String flaw) throws IOException {
+        private static void corruptFile(TestStore disk, String name, String flaw)
+                throws IOException {
             String file = "buckets/00000/segments/0000000000/" + name;
             switch (flaw) {
                 case "missing" -> disk.disk().delete(file);

@@ -26,24 +26,24 @@ final class ManyCorruptFramesTest {
             for (int i = 0; i < FRAMES; i++) {
                 disk.append(0, "x".repeat(PAYLOAD_BYTES));
             }
-            disk.bucket().noteDurableEnd();
+            disk.bucket().writeDurableEndMarker();
             disk.kill();
-            int damaged = 0;
+            int corrupted = 0;
             for (Frame frame : disk.frames(0)) {
                 if (frame.kind() == FrameKind.EVENTS) {
                     disk.flip(0, frame.end() - 20);
-                    damaged++;
+                    corrupted++;
                 }
             }
-            assertThat(damaged).isEqualTo(FRAMES);
+            assertThat(corrupted).isEqualTo(FRAMES);
 
             AtomicLong read = new AtomicLong();
             StoreFiles files = StoreFiles.open(disk.disk());
             SegmentFile segment = files.segments(0).getFirst();
             int found = 0;
-            try (FrameWalk frames = files.walk(segment, read::addAndGet)) {
+            try (FrameWalk frames = files.walkFrames(segment, read::addAndGet)) {
                 while (frames.next()) {
-                    found += frames.damage() != null ? 1 : 0;
+                    found += frames.corruptRange() != null ? 1 : 0;
                 }
             }
 

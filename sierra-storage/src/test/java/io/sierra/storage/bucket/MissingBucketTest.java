@@ -93,7 +93,7 @@ final class MissingBucketTest extends MissingBucketTestBase {
 
         assertThat(CheckFindingRecorder.ofVerify(disk).findings).hasSize(1);
         try (TestStore store = new TestStore(OPTIONS, disk)) {
-            assertThat(store.store().engine().bucket(bucketId).damageOf(bucketId))
+            assertThat(store.store().engine().bucket(bucketId).corruptionOf(bucketId))
                     .contains("is missing");
         }
     }
@@ -128,7 +128,7 @@ final class MissingBucketTest extends MissingBucketTestBase {
             try {
                 InlineWriteExecutors.open(faulty, OPTIONS)
                         .engine()
-                        .closeWithLayout(2, OPTIONS.segmentSizeBytes());
+                        .closeAndRecreateWithLayout(2, OPTIONS.segmentSizeBytes());
                 return;
             } catch (IOException _) {
                 for (MemoryDevice found :

@@ -46,7 +46,7 @@ final class PartitionRemovalTest extends PartitionRemovalTestBase {
         assertThat(bucket().lastLogIndex(MOVED)).isZero();
         assertThat(store.engine().reader().watermark(MOVED)).isZero();
         assertThat(logs().configuration(MOVED)).isEmpty();
-        assertThat(logs().promised(MOVED)).isEqualTo(TERM);
+        assertThat(logs().promisedTerm(MOVED)).isEqualTo(TERM);
         assertThat(DiskContentSearcher.in(disk, "moved-")).isEmpty();
     }
 
@@ -82,16 +82,19 @@ final class PartitionRemovalTest extends PartitionRemovalTestBase {
     @Test
     void hintFromBeforeTheRemoval_isNotReportedAsCorruption() throws IOException {
         StreamId stream = StreamId.of("stream-1");
-        BatchReadPrefetcher ahead = store.engine().reader().readAhead();
-        ahead.streamVersion(stream, TestStore.key(MOVED));
-        ahead.streamVersion(StreamId.of("stream-0"), TestStore.key(KEPT));
+        BatchReadPrefetcher ahead = store.engine().reader().newPrefetcher();
+        ahead.addVersionLookup(stream, TestStore.key(MOVED));
+        ahead.addVersionLookup(StreamId.of("stream-0"), TestStore.key(KEPT));
         ahead.fetch();
         finish(start());
         assertThatThrownBy(() ->
                         store.engine()
                                 .reader()
                                 .streamVersion(
-                                        stream, TestStore.key(MOVED), moved.size(), ahead.hint(0)))
+                                        stream,
+                                        TestStore.key(MOVED),
+                                        moved.size(),
+                                        ahead.lookupResult(0)))
                 .isInstanceOf(PartitionUnreachableException.class);
     }
 
@@ -141,9 +144,9 @@ final class PartitionRemovalTest extends PartitionRemovalTestBase {
         close();
         MemoryDevice follower = disk.copy();
         open();
-        assertThat(logs().promise(MOVED, 2 * TERM)).isTrue();
+        assertThat(logs().promiseTerm(MOVED, 2 * TERM)).isTrue();
         assertThat(
-                        bucket().stage(
+                        bucket().stageAppend(
                                         TestStore.key(MOVED),
                                         List.of(TestEventFactory.event("invoice-1", "")),
                                         2 * TERM,
@@ -157,21 +160,21 @@ final class PartitionRemovalTest extends PartitionRemovalTestBase {
         open();
         stage(TestStore.key(MOVED), TestStore.event(MOVED, "discarded"));
         sealSegment(KEPT);
-        assertThat(logs().promise(MOVED, 2 * TERM) && logs().append(replacement)).isTrue();
+        assertThat(logs().promiseTerm(MOVED, 2 * TERM) && logs().append(replacement)).isTrue();
         commit(MOVED);
-        bucket().forgetAppends(MOVED);
+        bucket().clearAppendCaches(MOVED);
         assertIndexFindsInvoice(moved.size());
     }
 
     private void sealSegment(int partitionId) throws IOException {
         for (int before = bucket().status().segments(); bucket().status().segments() == before; ) {
             assertThat(
-                            bucket().stage(
+                            bucket().stageAppend(
                                             TestStore.key(partitionId),
                                             List.of(
                                                     TestStore.event(
                                                             partitionId, "y".repeat(8_000))),
-                                            logs().promised(partitionId),
+                                            logs().promisedTerm(partitionId),
                                             0))
                     .isInstanceOf(AppendResult.Appended.class);
             commit(partitionId);
@@ -235,15 +238,15 @@ final class PartitionRemovalTest extends PartitionRemovalTestBase {
                         new ArchiveOptions(MOUNT, Duration.ZERO),
                         () -> now,
                         new ArchiveGracePeriod(Duration.ZERO, System::nanoTime));
-        archiver.moveWhatIsDue();
+        archiver.archiveDueSegments();
         assertThat(DiskContentSearcher.in(archive, "moved-")).isNotEmpty();
         now = now.plusSeconds(1);
         finish(start());
-        archiver.moveWhatIsDue();
+        archiver.archiveDueSegments();
 
         assertThat(archiver.status().problem()).isEmpty();
         assertThat(DiskContentSearcher.in(archive, "moved-")).isEmpty();
-        assertThat(bucket().archive().has(0)).isTrue();
+        assertThat(bucket().archiver().isArchived(0)).isTrue();
         assertThat(TestStore.payloads(store, KEPT)).isEqualTo(kept);
     }
 

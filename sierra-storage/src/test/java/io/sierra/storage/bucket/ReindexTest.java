@@ -92,7 +92,7 @@ final class ReindexTest {
             MemoryDevice left =
                     losing ? attempt.crashLosingAllUnsynced() : attempt.crashKeepingAllUnsynced();
             try (EventStore store = EventStore.open(left.copy(), disk.options())) {
-                assertThat(store.engine().bucket(0).damageOf(0)).isNull();
+                assertThat(store.engine().bucket(0).corruptionOf(0)).isNull();
                 assertThat(store.engine().bucket(0).status().index().rebuilds()).isZero();
             }
             assertThat(TestStore.reindex(left)).isEmpty();
@@ -108,14 +108,15 @@ final class ReindexTest {
         disk.flip(3, offset + 200);
 
         assertThat(TestStore.reindex(disk.disk())).containsOnlyKeys(partition);
-        assertThat(StoreFiles.open(disk.disk()).damageNotes(0)).containsOnlyKeys(partition);
+        assertThat(StoreFiles.open(disk.disk()).corruptionByPartition(0))
+                .containsOnlyKeys(partition);
         disk.start();
         disk.assertOffline(partition);
         disk.shutDown();
 
         disk.flip(3, offset + 200);
         assertThat(TestStore.reindex(disk.disk())).isEmpty();
-        assertThat(StoreFiles.open(disk.disk()).damageNotes(0)).isEmpty();
+        assertThat(StoreFiles.open(disk.disk()).corruptionByPartition(0)).isEmpty();
         disk.start();
         assertThat(payloads()).isEqualTo(before);
     }

@@ -57,7 +57,7 @@ final class ReplicatedLogsTest {
                         device,
                         OPTIONS,
                         SegmentSizeThresholds.DEFAULT,
-                        BackgroundExecutors.threads(),
+                        BackgroundExecutors.withDedicatedThreads(),
                         InstantSource.system(),
                         /* seed= */ 1,
                         (_, _) -> 0);
@@ -75,7 +75,7 @@ final class ReplicatedLogsTest {
         }
 
         void append(String payload) {
-            bucket().onAppended(appended::add);
+            bucket().setAppendListener(appended::add);
             append(PARTITION, payload);
         }
 
@@ -84,7 +84,7 @@ final class ReplicatedLogsTest {
         }
 
         private AppendResult tryAppend(int partitionId, String payload) {
-            return bucket().stage(
+            return bucket().stageAppend(
                             TestStore.key(partitionId),
                             List.of(TestStore.event(partitionId, payload)),
                             FIRST_TERM,
@@ -101,8 +101,8 @@ final class ReplicatedLogsTest {
             assertThat(result)
                     .isInstanceOfSatisfying(
                             AppendResult.Refused.class,
-                            refused ->
-                                    assertThat(refused.failure())
+                            rejected ->
+                                    assertThat(rejected.failure())
                                             .isInstanceOf(Failure.MailboxFull.class));
         }
 
@@ -115,16 +115,16 @@ final class ReplicatedLogsTest {
         void makeDurable() throws IOException {
             bucket().write();
             bucket().sync();
-            bucket().drainStaged((_, _) -> {});
+            bucket().drainStagedLogEnds((_, _) -> {});
         }
 
-        void confirmAll() throws IOException {
-            confirmAll(PARTITION);
+        void commitAll() throws IOException {
+            commitAll(PARTITION);
         }
 
-        void confirmAll(int partitionId) throws IOException {
+        void commitAll(int partitionId) throws IOException {
             makeDurable();
-            bucket().confirm(partitionId, bucket().lastLogIndex(partitionId));
+            bucket().commit(partitionId, bucket().lastLogIndex(partitionId));
             bucket().endBatch();
         }
 
@@ -159,12 +159,12 @@ final class ReplicatedLogsTest {
     @Test
     void corruptElectionPromise_takesTheReplicaOffline() throws IOException {
         for (long term : List.of(FIRST_TERM, LATER_TERM)) {
-            assertThat(follower.logs().promise(PARTITION, term)).isTrue();
+            assertThat(follower.logs().promiseTerm(PARTITION, term)).isTrue();
             follower.makeDurable();
         }
         for (String payload : List.of("first", "second")) {
             follower.append(payload);
-            follower.confirmAll();
+            follower.commitAll();
         }
         FrameScanner frames = new FrameScanner(follower.disk);
         long promise =
@@ -177,7 +177,7 @@ final class ReplicatedLogsTest {
 
         follower.losePower();
 
-        assertThat(follower.bucket().damageOf(PARTITION)).contains("at offset " + promise);
+        assertThat(follower.bucket().corruptionOf(PARTITION)).contains("at offset " + promise);
         follower.disk.flipBits(
                 TestStore.dataFile(0), promise + 20, 1); // the teardown verifies the disk
     }
@@ -189,7 +189,7 @@ final class ReplicatedLogsTest {
         replicate();
         follower.makeDurable();
         assertThat(follower.payloads()).isEmpty();
-        follower.confirmAll();
+        follower.commitAll();
         assertThat(follower.payloads()).containsExactly("first", "second");
         assertThat(follower.logs().lastTerm(PARTITION)).isEqualTo(FIRST_TERM);
     }
@@ -203,11 +203,11 @@ final class ReplicatedLogsTest {
         follower.makeDurable();
         leader.append("right");
         replicate();
-        follower.confirmAll();
+        follower.commitAll();
         assertThat(follower.payloads()).containsExactly("kept", "right");
         follower.store.close();
         follower.losePower();
-        follower.confirmAll();
+        follower.commitAll();
         assertThat(follower.payloads()).containsExactly("kept", "right");
     }
 
@@ -219,7 +219,7 @@ final class ReplicatedLogsTest {
         assertThatIllegalStateException().isThrownBy(() -> follower.logs().append(second));
         leader.appended.removeLast();
         replicate();
-        follower.confirmAll();
+        follower.commitAll();
         assertThat(follower.payloads()).containsExactly("missing");
     }
 
@@ -227,27 +227,28 @@ final class ReplicatedLogsTest {
     void promiseAndConfiguration_surviveSegmentRollsAndPowerLoss() throws IOException {
         ReplicatedLogs logs = follower.logs();
         byte[] members = "members".getBytes(StandardCharsets.UTF_8);
-        assertThat(logs.promise(PARTITION, LATER_TERM)).isTrue();
-        assertThat(logs.add(PARTITION, FrameKind.CONFIGURATION, FIRST_TERM, members)).isNotNull();
+        assertThat(logs.promiseTerm(PARTITION, LATER_TERM)).isTrue();
+        assertThat(logs.appendControlEntry(PARTITION, FrameKind.CONFIGURATION, FIRST_TERM, members))
+                .isNotNull();
         while (follower.bucket().status().segments() < 4) {
             follower.append("x".repeat(4_000));
-            follower.confirmAll();
+            follower.commitAll();
         }
         follower.store.close();
         follower.losePower();
-        assertThat(follower.logs().promised(PARTITION)).isEqualTo(LATER_TERM);
+        assertThat(follower.logs().promisedTerm(PARTITION)).isEqualTo(LATER_TERM);
         assertThat(follower.logs().configuration(PARTITION)).isEqualTo(members);
         assertThat(follower.logs().configurationIndex(PARTITION)).isEqualTo(1);
-        follower.confirmAll();
+        follower.commitAll();
     }
 
     /** The next leader must not mistake the last event for an unacknowledged event. */
     @Test
     void lastCommittedEvent_staysCommittedAfterEndMarkerAndPowerLoss() throws IOException {
-        assertThat(follower.logs().promise(PARTITION, LATER_TERM)).isTrue();
+        assertThat(follower.logs().promiseTerm(PARTITION, LATER_TERM)).isTrue();
         follower.append("last");
-        follower.confirmAll();
-        follower.bucket().noteDurableEnd();
+        follower.commitAll();
+        follower.bucket().writeDurableEndMarker();
         follower.losePower();
         assertThat(follower.payloads()).containsExactly("last");
         follower.store.close();
@@ -257,11 +258,11 @@ final class ReplicatedLogsTest {
 
     @Test
     void unsyncedElectionPromise_isLostInAPowerLoss() throws IOException {
-        assertThat(follower.logs().promise(PARTITION, LATER_TERM)).isTrue();
+        assertThat(follower.logs().promiseTerm(PARTITION, LATER_TERM)).isTrue();
         follower.bucket().write();
         MemoryDevice before = follower.disk;
         follower.losePower();
-        assertThat(follower.logs().promised(PARTITION)).isZero();
+        assertThat(follower.logs().promisedTerm(PARTITION)).isZero();
         assertThat(before).isNotSameAs(follower.disk);
     }
 
@@ -272,14 +273,15 @@ final class ReplicatedLogsTest {
         byte[] second = {2};
         EncodedEntry entry =
                 Objects.requireNonNull(
-                        logs.add(PARTITION, FrameKind.CONFIGURATION, FIRST_TERM, first));
+                        logs.appendControlEntry(
+                                PARTITION, FrameKind.CONFIGURATION, FIRST_TERM, first));
         assertThat(leader.logs().append(entry)).isTrue();
-        logs.add(PARTITION, FrameKind.CONFIGURATION, FIRST_TERM, second);
+        logs.appendControlEntry(PARTITION, FrameKind.CONFIGURATION, FIRST_TERM, second);
         assertThat(logs.configuration(PARTITION)).isEqualTo(second);
         leader.append("instead");
         replicate();
         assertThat(logs.configuration(PARTITION)).isEqualTo(first);
-        follower.confirmAll();
+        follower.commitAll();
         assertThat(follower.payloads()).containsExactly("instead");
     }
 
@@ -287,7 +289,7 @@ final class ReplicatedLogsTest {
     void read_fromAnyIndex_returnsTheFollowingEntries() throws IOException {
         while (leader.bucket().status().segments() < 4) {
             leader.append("x".repeat(4_000));
-            leader.confirmAll();
+            leader.commitAll();
         }
         List<EncodedEntry> all = List.copyOf(leader.appended);
         int count = 0;
@@ -295,7 +297,7 @@ final class ReplicatedLogsTest {
             List<EncodedEntry> read = leader.logs().read(PARTITION, count + 1, 16_000);
             assertThat(read).hasSizeBetween(1, 4);
             read.forEach(entry -> assertThat(follower.logs().append(entry)).isTrue());
-            follower.confirmAll(); // limits what is carried over to the next segment
+            follower.commitAll(); // limits what is carried over to the next segment
             count += read.size();
         }
         assertThat(follower.payloads()).hasSameSizeAs(all);
@@ -304,9 +306,9 @@ final class ReplicatedLogsTest {
     /** Scans until the entry can be read quickly. Returns the number of steps. */
     private static int search(Replica replica, long logIndex) {
         int steps = 0;
-        for (; !replica.logs().history().isLocated(PARTITION, logIndex); steps++) {
-            assertThat(replica.logs().history().isScanning()).isTrue();
-            var _ = replica.logs().history().poll();
+        for (; !replica.logs().catchUpReader().checkOrStartLocate(PARTITION, logIndex); steps++) {
+            assertThat(replica.logs().catchUpReader().isScanning()).isTrue();
+            var _ = replica.logs().catchUpReader().poll();
         }
         return steps;
     }
@@ -315,10 +317,10 @@ final class ReplicatedLogsTest {
     void entryOfASealedSegment_isLocatedByAnIncrementalScan() throws IOException {
         while (leader.bucket().status().segments() < 3) {
             leader.append("x".repeat(1_000));
-            leader.confirmAll();
+            leader.commitAll();
         }
         assertThat(search(leader, 1)).isBetween(7, 9);
-        assertThat(leader.logs().history().isScanning()).isFalse();
+        assertThat(leader.logs().catchUpReader().isScanning()).isFalse();
         assertThat(search(leader, 2)).isZero();
         assertThat(leader.logs().read(PARTITION, 2, 0))
                 .extracting(EncodedEntry::logIndex)
@@ -328,9 +330,9 @@ final class ReplicatedLogsTest {
     private void fillSegments(int count) throws IOException {
         while (leader.bucket().status().segments() < count) {
             leader.append("x".repeat(1_000));
-            leader.confirmAll();
+            leader.commitAll();
             leader.append(/* partitionId= */ 0, "y".repeat(1_000));
-            leader.confirmAll(/* partitionId= */ 0);
+            leader.commitAll(/* partitionId= */ 0);
         }
     }
 
@@ -338,7 +340,7 @@ final class ReplicatedLogsTest {
     void history_isReadInTheBackground_andSentFromMemory() throws Exception {
         fillSegments(4);
         Semaphore results = new Semaphore(0);
-        ReplicaCatchUpReader history = leader.logs().history();
+        ReplicaCatchUpReader history = leader.logs().catchUpReader();
         history.start(/* cacheBytes= */ 1 << 20, results::release);
         Thread bucketThread = Thread.currentThread();
         int[] ownReads = {0};
@@ -356,7 +358,7 @@ final class ReplicatedLogsTest {
         long last = leader.bucket().lastLogIndex(PARTITION);
         List<EncodedEntry> sent = new ArrayList<>();
         while (sent.size() < last) {
-            if (history.isLoaded(PARTITION, sent.size() + 1L)) {
+            if (history.checkOrStartLoad(PARTITION, sent.size() + 1L)) {
                 sent.addAll(leader.logs().read(PARTITION, sent.size() + 1L, 4_000));
             } else {
                 results.acquire();
@@ -368,14 +370,14 @@ final class ReplicatedLogsTest {
         assertThat(ownReads[0]).as("reads of file headers and checkpoints").isLessThan(30);
         for (EncodedEntry entry : sent) {
             assertThat(follower.logs().append(entry)).isTrue();
-            follower.confirmAll();
+            follower.commitAll();
         }
         assertThat(follower.payloads()).isEqualTo(leader.payloads());
     }
 
     private static void load(Replica replica, long logIndex) {
-        ReplicaCatchUpReader history = replica.logs().history();
-        while (!history.isLoaded(PARTITION, logIndex)) {
+        ReplicaCatchUpReader history = replica.logs().catchUpReader();
+        while (!history.checkOrStartLoad(PARTITION, logIndex)) {
             assertThat(history.needsPoll()).isTrue();
             history.poll();
         }
@@ -384,23 +386,25 @@ final class ReplicatedLogsTest {
     @Test
     void history_excludesEntriesThatCanStillBeReplaced() throws IOException {
         leader.append("committed");
-        leader.confirmAll();
+        leader.commitAll();
         leader.append("uncommitted");
         leader.makeDurable();
 
         load(leader, 1);
 
         assertThat(leader.logs().read(PARTITION, 1, 4_000)).hasSize(1);
-        assertThat(leader.logs().history().isLoaded(PARTITION, 2)).isTrue();
+        assertThat(leader.logs().catchUpReader().checkOrStartLoad(PARTITION, 2)).isTrue();
         assertThat(leader.logs().read(PARTITION, 2, 4_000)).hasSize(1);
-        leader.confirmAll();
+        leader.commitAll();
     }
 
     @Test
     void scanThatNoReplicaAwaits_yieldsToAnotherSegment() throws IOException {
         fillSegments(6);
         load(leader, 1);
-        assertThat(leader.logs().history().isScanning()).as("scans the second segment").isTrue();
+        assertThat(leader.logs().catchUpReader().isScanning())
+                .as("scans the second segment")
+                .isTrue();
 
         assertThat(search(leader, leader.bucket().lastLogIndex(PARTITION) - 10)).isLessThan(11);
     }
@@ -408,14 +412,14 @@ final class ReplicatedLogsTest {
     @Test
     void historyThatNoReplicaTakes_isEvicted() throws IOException {
         fillSegments(2);
-        ReplicaCatchUpReader history = leader.logs().history();
+        ReplicaCatchUpReader history = leader.logs().catchUpReader();
         load(leader, 1);
 
         history.evictUnused();
-        assertThat(history.isLoaded(PARTITION, 1)).isTrue();
+        assertThat(history.checkOrStartLoad(PARTITION, 1)).isTrue();
         history.evictUnused();
         history.evictUnused();
-        assertThat(history.isLoaded(PARTITION, 1)).isFalse();
+        assertThat(history.checkOrStartLoad(PARTITION, 1)).isFalse();
     }
 
     @Test
@@ -423,12 +427,12 @@ final class ReplicatedLogsTest {
         follower.append("wrong");
         for (int i = 0; i < 80; i++) {
             follower.append(/* partitionId= */ 0, "x".repeat(1_000));
-            follower.confirmAll(/* partitionId= */ 0);
+            follower.commitAll(/* partitionId= */ 0);
         }
-        leader.logs().add(PARTITION, FrameKind.TERM_START, LATER_TERM, new byte[0]);
-        leader.confirmAll();
+        leader.logs().appendControlEntry(PARTITION, FrameKind.TERM_START, LATER_TERM, new byte[0]);
+        leader.commitAll();
         assertThat(follower.logs().append(leader.logs().read(PARTITION, 1, 0).getFirst())).isTrue();
-        follower.confirmAll();
+        follower.commitAll();
 
         assertThat(search(follower, 1)).isGreaterThan(3);
         assertThat(follower.logs().read(PARTITION, 1, 0))
@@ -440,13 +444,13 @@ final class ReplicatedLogsTest {
     private void replaceAnEntry(boolean sealsSegment) throws IOException {
         follower.append("wrong");
         follower.append(/* partitionId= */ 0, "other");
-        follower.confirmAll(/* partitionId= */ 0);
-        leader.logs().add(PARTITION, FrameKind.TERM_START, LATER_TERM, new byte[0]);
-        leader.confirmAll();
+        follower.commitAll(/* partitionId= */ 0);
+        leader.logs().appendControlEntry(PARTITION, FrameKind.TERM_START, LATER_TERM, new byte[0]);
+        leader.commitAll();
         assertThat(follower.logs().append(leader.logs().read(PARTITION, 1, 0).getFirst())).isTrue();
-        follower.confirmAll();
+        follower.commitAll();
         if (sealsSegment) {
-            follower.bucket().endSegmentSoon(0);
+            follower.bucket().requestSegmentRoll(0);
             follower.bucket().runMaintenance();
         }
     }
@@ -486,11 +490,11 @@ final class ReplicatedLogsTest {
     @Test
     void read_pastTheEndOfTheLog_returnsNothing() throws IOException {
         leader.append("only");
-        leader.confirmAll();
+        leader.commitAll();
         assertThat(leader.logs().read(PARTITION, 1, 1_000)).hasSize(1);
         assertThat(leader.logs().read(PARTITION, 2, 1_000)).isEmpty();
         leader.append("next");
-        leader.confirmAll();
+        leader.commitAll();
         assertThat(leader.logs().read(PARTITION, 2, 1_000)).hasSize(1);
     }
 
@@ -501,26 +505,26 @@ final class ReplicatedLogsTest {
         assertThat(leader.logs().read(PARTITION, 1, 1_000)).hasSize(1);
         while (leader.bucket().status().segments() < 2) {
             leader.append(/* partitionId= */ 0, "x".repeat(4_000));
-            leader.confirmAll(/* partitionId= */ 0);
+            leader.commitAll(/* partitionId= */ 0);
         }
         assertThat(leader.logs().read(PARTITION, 1, 1_000)).hasSize(1);
-        leader.confirmAll();
+        leader.commitAll();
         assertThat(leader.logs().read(PARTITION, 1, 1_000)).hasSize(1);
     }
 
     @Test
     void electionPromise_isStoredDespiteTooManyUncommittedBytes() throws IOException {
         follower.append("kept");
-        follower.confirmAll();
+        follower.commitAll();
         follower.fillUncommittedLimit();
         int segments = follower.bucket().status().segments();
         long term = FIRST_TERM;
         while (follower.bucket().status().segments() < segments + 3) {
             follower.awaitIndexes();
-            assertThat(follower.logs().promise(PARTITION, ++term)).isTrue();
+            assertThat(follower.logs().promiseTerm(PARTITION, ++term)).isTrue();
             follower.makeDurable();
         }
-        assertThat(follower.logs().promised(PARTITION)).isEqualTo(term);
+        assertThat(follower.logs().promisedTerm(PARTITION)).isEqualTo(term);
     }
 
     @Test
@@ -532,7 +536,7 @@ final class ReplicatedLogsTest {
                                 .engine()
                                 .buckets()
                                 .getFirst()
-                                .backPressure()
+                                .backPressureCounts()
                                 .get(Cause.UNCOMMITTED))
                 .isEqualTo(1);
     }
@@ -545,7 +549,7 @@ final class ReplicatedLogsTest {
             String payload = "x".repeat(i % 2 == 0 ? 20_000 : 10);
             follower.awaitIndexes();
             follower.append(/* partitionId= */ 0, payload);
-            follower.confirmAll(/* partitionId= */ 0);
+            follower.commitAll(/* partitionId= */ 0);
         }
     }
 
@@ -557,13 +561,13 @@ final class ReplicatedLogsTest {
             leader.append(payload);
             replicate();
             follower.makeDurable();
-            leader.confirmAll();
+            leader.commitAll();
             follower.awaitIndexes();
             if (i > 0) {
-                follower.bucket().confirm(PARTITION, i);
+                follower.bucket().commit(PARTITION, i);
             }
         }
-        follower.confirmAll();
+        follower.commitAll();
         assertThat(follower.payloads()).hasSize(6).doesNotContain("wrong");
     }
 }

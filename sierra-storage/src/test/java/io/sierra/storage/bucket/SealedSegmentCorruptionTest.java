@@ -88,7 +88,7 @@ final class SealedSegmentCorruptionTest {
 
         disk.assertOffline(0);
         disk.assertOffline(2);
-        assertThat(disk.bucket().damageOf(2))
+        assertThat(disk.bucket().corruptionOf(2))
                 .contains("0000000000/data.evts: cannot read at " + inLongPayload);
         assertThat(disk.payloads(1)).containsExactly("b0", "b1");
     }

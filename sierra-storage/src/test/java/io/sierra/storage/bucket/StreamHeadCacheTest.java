@@ -33,10 +33,10 @@ final class StreamHeadCacheTest {
 
     private static void assertAppends(BucketStore bucket, int stream, long version) {
         NewEvent event = event("stream-" + stream, before(version));
-        assertThat(bucket.stage(key(stream % 2), List.of(event), 1, 0))
+        assertThat(bucket.stageAppend(key(stream % 2), List.of(event), 1, 0))
                 .as("version %d of stream %d", version, stream)
                 .isInstanceOf(AppendResult.Appended.class);
-        assertThat(bucket.stage(key(stream % 2), List.of(event), 1, 0))
+        assertThat(bucket.stageAppend(key(stream % 2), List.of(event), 1, 0))
                 .as("version %d of stream %d once more", version, stream)
                 .isInstanceOf(AppendResult.Refused.class);
     }
@@ -51,7 +51,7 @@ final class StreamHeadCacheTest {
                         assertAppends(bucket, stream, batch * 3L + round);
                     }
                 }
-                disk.confirm();
+                disk.commit();
             }
         }
     }
@@ -62,7 +62,7 @@ final class StreamHeadCacheTest {
             for (int round = 0; round < 8; round++) {
                 for (int stream = 0; stream < STREAMS; stream++) {
                     assertAppends(disk.bucket(), stream, round);
-                    disk.confirm();
+                    disk.commit();
                 }
             }
             BucketStatus status = disk.bucket().status();
@@ -87,7 +87,7 @@ final class StreamHeadCacheTest {
                             .isEqualTo(new AppendResult.Refused(MonotonicTimestamp.TOO_EARLY));
                     assertTime(disk, stream, MonotonicTimestamp.NOW, 5, 1_000 + stream);
                 }
-                disk.confirm();
+                disk.commit();
             }
             assertThat(disk.bucket().status().segments()).isGreaterThan(1);
 
@@ -108,11 +108,11 @@ final class StreamHeadCacheTest {
         try (TestStore disk = new TestStore(TINY_CACHE)) {
             BucketStore bucket = disk.bucket();
             assertAppends(bucket, 0, 0);
-            disk.confirm();
+            disk.commit();
             StreamId stream = StreamId.of("stream-0");
             NewTombstone order =
                     Objects.requireNonNull(
-                            ExpiryTombstoneFactory.trimAll(
+                            ExpiryTombstoneFactory.createTrimAll(
                                     disk.store().engine().reader(),
                                     0,
                                     stream,
@@ -123,14 +123,14 @@ final class StreamHeadCacheTest {
             List<NewEvent> ifExists = List.of(event("stream-0", ExpectedVersion.exists()));
             List<NewEvent> ifEmpty = List.of(event("stream-0", ExpectedVersion.empty()));
 
-            assertThat(bucket.stage(order.partitionKey(), List.of(order.event()), 1, 0))
+            assertThat(bucket.stageAppend(order.partitionKey(), List.of(order.event()), 1, 0))
                     .isInstanceOf(AppendResult.Appended.class);
 
-            assertThat(bucket.stage(key(0), ifExists, 1, 0))
+            assertThat(bucket.stageAppend(key(0), ifExists, 1, 0))
                     .isInstanceOf(AppendResult.Refused.class);
-            assertThat(bucket.stage(key(0), ifEmpty, 1, 0))
+            assertThat(bucket.stageAppend(key(0), ifEmpty, 1, 0))
                     .isInstanceOf(AppendResult.Appended.class);
-            assertThat(bucket.stage(key(0), ifExists, 1, 0))
+            assertThat(bucket.stageAppend(key(0), ifExists, 1, 0))
                     .isInstanceOf(AppendResult.Appended.class);
         }
     }
@@ -156,7 +156,7 @@ final class StreamHeadCacheTest {
                         time,
                         new byte[100],
                         none);
-        return disk.bucket().stage(key(stream % 2), List.of(event), 1, nowMillis);
+        return disk.bucket().stageAppend(key(stream % 2), List.of(event), 1, nowMillis);
     }
 
     @Test
@@ -166,7 +166,7 @@ final class StreamHeadCacheTest {
                 for (int stream = 0; stream < 8; stream++) {
                     assertAppends(disk.bucket(), stream, round);
                 }
-                disk.confirm();
+                disk.commit();
             }
             assertThat(disk.bucket().status().headMisses()).isEqualTo(8);
         }
@@ -180,7 +180,7 @@ final class StreamHeadCacheTest {
                     for (int stream = first; stream < first + 8; stream++) {
                         assertAppends(disk.bucket(), stream, round);
                     }
-                    disk.confirm();
+                    disk.commit();
                 }
             }
             assertThat(disk.bucket().status().headMisses()).isEqualTo(24);

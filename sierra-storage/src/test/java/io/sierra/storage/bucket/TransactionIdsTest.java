@@ -35,7 +35,7 @@ class TransactionIdsTest {
             AppendResult stored = stage(store, first);
             assertThat(stored).isInstanceOf(AppendResult.Appended.class);
             if (isCommitted) {
-                store.confirm();
+                store.commit();
             }
 
             for (int position = 0; position < EVENTS; position++) {
@@ -88,7 +88,7 @@ class TransactionIdsTest {
     }
 
     private static AppendResult stage(TestStore store, List<NewEvent> events) {
-        return store.bucket().stage(KEY, events, BucketStore.ALONE_TERM, /* nowMillis= */ 0);
+        return store.bucket().stageAppend(KEY, events, BucketStore.ALONE_TERM, /* nowMillis= */ 0);
     }
 
     private static Failure failureOf(AppendResult result) {

@@ -58,7 +58,7 @@ final class UncommittedEntriesTest {
                     device,
                     OPTIONS,
                     SegmentSizeThresholds.DEFAULT,
-                    BackgroundExecutors.threads(),
+                    BackgroundExecutors.withDedicatedThreads(),
                     InstantSource.system(),
                     seed++,
                     (id, durable) -> id == CUT_OFF ? confirmed.getOrDefault(id, 0L) : durable);
@@ -102,16 +102,16 @@ final class UncommittedEntriesTest {
     /** Appends one batch. Entries that have a quorum become visible. */
     private AppendResult append(int partitionId, String payload) throws IOException {
         AppendResult result =
-                bucket().stage(
+                bucket().stageAppend(
                                 TestStore.key(partitionId),
                                 List.of(TestStore.event(partitionId, payload)),
                                 BucketStore.ALONE_TERM,
                                 0);
         bucket().write();
         bucket().sync();
-        bucket().drainStaged((id, index) -> {
+        bucket().drainStagedLogEnds((id, index) -> {
             if (id != CUT_OFF) {
-                bucket().confirm(id, index);
+                bucket().commit(id, index);
             }
         });
         bucket().endBatch();
@@ -143,7 +143,7 @@ final class UncommittedEntriesTest {
         append(CUT_OFF, "second");
         restart();
         assertThat(payloads(CUT_OFF)).isEmpty();
-        bucket().confirm(CUT_OFF, 2);
+        bucket().commit(CUT_OFF, 2);
         assertThat(payloads(CUT_OFF)).containsExactly("first", "second");
     }
 
@@ -151,11 +151,11 @@ final class UncommittedEntriesTest {
     void restart_commitsEntriesThatALaterFrameProvesCommitted() throws IOException {
         append(CUT_OFF, "first");
         append(CUT_OFF, "second");
-        bucket().confirm(CUT_OFF, 1);
+        bucket().commit(CUT_OFF, 1);
         append(CUT_OFF, "third");
         restart();
         assertThat(payloads(CUT_OFF)).containsExactly("first");
-        bucket().confirm(CUT_OFF, 3);
+        bucket().commit(CUT_OFF, 3);
         assertThat(payloads(CUT_OFF)).containsExactly("first", "second", "third");
     }
 
@@ -170,7 +170,7 @@ final class UncommittedEntriesTest {
 
         losePower();
         assertThat(store.engine().recoveryFindings(0)).isEmpty();
-        bucket().confirm(CUT_OFF, 2);
+        bucket().commit(CUT_OFF, 2);
         assertThat(payloads(CUT_OFF)).containsExactly("first", "second");
         appendUntilSegments(9);
         awaitIndexes();
@@ -196,7 +196,7 @@ final class UncommittedEntriesTest {
         store = open();
         assertThat(store.engine().failureOf(CUT_OFF)).isNull();
         assertThat(payloads(HEALTHY)).hasSize(healthy);
-        bucket().confirm(CUT_OFF, 1);
+        bucket().commit(CUT_OFF, 1);
         assertThat(payloads(CUT_OFF)).containsExactly("first");
         assertThat(findings()).isEmpty();
     }
@@ -226,7 +226,7 @@ final class UncommittedEntriesTest {
             assertThat(store.engine().failureOf(CUT_OFF))
                     .as("after %d operations", operations)
                     .isNull();
-            bucket().confirm(CUT_OFF, 2);
+            bucket().commit(CUT_OFF, 2);
             assertThat(payloads(CUT_OFF))
                     .as("after %d operations", operations)
                     .containsExactly("first", "second");

@@ -344,17 +344,17 @@ final class CatalogueExpiryTest {
                 StoreCheckListener listener =
                         new StoreCheckListener() {
                             @Override
-                            public void read(long lengthBytes) {
+                            public void onBytesRead(long lengthBytes) {
                                 if (--left[0] == 0) fixture.settle();
                             }
 
                             @Override
-                            public void found(StoreCheckFinding finding) {
+                            public void onFinding(StoreCheckFinding finding) {
                                 findings.add(finding);
                             }
 
                             @Override
-                            public void noted(String note) {}
+                            public void onNote(String note) {}
                         };
 
                 var _ = new StoreCheck(StoreFiles.open(fixture.disk), listener).verify(1);

@@ -26,14 +26,14 @@ final class CatalogueTest extends CatalogueTestBase {
     }
 
     private SegmentTimeRanges times() {
-        return store.engine().buckets().getFirst().store().reader().times();
+        return store.engine().buckets().getFirst().store().reader().segmentTimeRanges();
     }
 
     /** Returns the currently known timestamp range of each sealed segment. */
     private List<SegmentTimeRanges.Range> ranges() {
         List<SegmentTimeRanges.Range> ranges = new ArrayList<>();
         for (int segment = 0; segment < segments() - 1; segment++) {
-            ranges.add(times().of(segment).orElseThrow());
+            ranges.add(times().get(segment).orElseThrow());
         }
         return ranges;
     }
@@ -49,8 +49,8 @@ final class CatalogueTest extends CatalogueTestBase {
             assertThat(ranges.get(i).lastNanos())
                     .isEqualTo(ranges.get(i - 1).firstNanos() - NANOS_PER_MILLI);
         }
-        assertThat(times().of(segments() - 1)).isEmpty();
-        assertThat(times().of(segments())).isEmpty();
+        assertThat(times().get(segments() - 1)).isEmpty();
+        assertThat(times().get(segments())).isEmpty();
         assertThat(catalogueFiles()).hasSizeLessThan(ranges.size());
     }
 
@@ -123,7 +123,7 @@ final class CatalogueTest extends CatalogueTestBase {
 
         open();
         assertThat(store.engine().failureOf(0)).isNull();
-        assertThat(times().of(0)).isEmpty();
+        assertThat(times().get(0)).isEmpty();
         settle();
 
         assertThat(ranges()).containsAll(before);

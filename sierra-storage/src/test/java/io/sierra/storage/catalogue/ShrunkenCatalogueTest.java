@@ -31,7 +31,7 @@ final class ShrunkenCatalogueTest {
     }
 
     private void append(NewEvent event) {
-        assertThat(fixture.store.append(Tombstone.keyOf(0), List.of(event)))
+        assertThat(fixture.store.append(Tombstone.partitionKeyOf(0), List.of(event)))
                 .isInstanceOf(AppendResult.Appended.class);
         fixture.settle();
     }
@@ -57,7 +57,9 @@ final class ShrunkenCatalogueTest {
     void filesOfExpiredStreams_areMergedIntoTheNextLargeFile() throws IOException {
         fillSegments("order-", 6);
         fillSegments("account-", 1);
-        append(ExpiryTombstoneFactory.prefix(0, "order-", List.of(), 0, 6 * STREAMS_PER_SEGMENT));
+        append(
+                ExpiryTombstoneFactory.createPrefixExpiry(
+                        0, "order-", List.of(), 0, 6 * STREAMS_PER_SEGMENT));
         assertThat(fixture.catalogFiles()).hasSize(3);
 
         fixture.compact();

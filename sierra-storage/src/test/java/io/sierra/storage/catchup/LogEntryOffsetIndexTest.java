@@ -28,7 +28,7 @@ final class LogEntryOffsetIndexTest {
             model.put(index++, offset);
 
             long asked = index - random.nextInt(200);
-            assertThat(offsets.has(asked) ? Long.valueOf(offsets.fileOffset(asked)) : null)
+            assertThat(offsets.contains(asked) ? Long.valueOf(offsets.fileOffset(asked)) : null)
                     .isEqualTo(model.get(asked));
         }
     }

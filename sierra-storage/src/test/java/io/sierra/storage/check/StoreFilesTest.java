@@ -53,7 +53,7 @@ final class StoreFilesTest {
     }
 
     private record ScanResult(
-            List<Long> frames, List<CorruptRange> damages, long end, boolean tornTail) {}
+            List<Long> frames, List<CorruptRange> corruptions, long end, boolean tornTail) {}
 
     private ScanResult walk(int segmentNumber) throws IOException {
         StoreFiles files = files();
@@ -62,16 +62,16 @@ final class StoreFilesTest {
 
     private static ScanResult walk(StoreFiles files, SegmentFile segment) throws IOException {
         List<Long> frames = new ArrayList<>();
-        List<CorruptRange> damages = new ArrayList<>();
-        try (FrameWalk walk = files.walk(segment, _ -> {})) {
+        List<CorruptRange> corruptions = new ArrayList<>();
+        try (FrameWalk walk = files.walkFrames(segment, _ -> {})) {
             while (walk.next()) {
-                if (walk.damage() == null) {
+                if (walk.corruptRange() == null) {
                     frames.add(walk.frame().fileOffset());
                 } else {
-                    damages.add(walk.damage());
+                    corruptions.add(walk.corruptRange());
                 }
             }
-            return new ScanResult(frames, damages, walk.fileOffset(), walk.hasTornTail());
+            return new ScanResult(frames, corruptions, walk.fileOffset(), walk.hasTornTail());
         }
     }
 
@@ -116,7 +116,7 @@ final class StoreFilesTest {
         for (int segment = 0; segment < 2; segment++) {
             ScanResult walk = walk(segment);
             assertThat(walk.frames()).isEqualTo(starts(segment));
-            assertThat(walk.damages()).isEmpty();
+            assertThat(walk.corruptions()).isEmpty();
             assertThat(walk.tornTail()).isFalse();
         }
     }
@@ -130,13 +130,14 @@ final class StoreFilesTest {
         ScanResult walk = walk(0);
 
         assertThat(walk.frames()).isEqualTo(without(before, lost));
-        assertThat(walk.damages())
+        assertThat(walk.corruptions())
                 .singleElement()
-                .satisfies(damage -> {
-                    assertThat(damage.start()).isEqualTo(lost.start());
-                    assertThat(damage.end()).isEqualTo(lost.end());
-                    assertThat(damage.problem()).contains("data.evts at offset " + lost.start());
-                    assertThat(damage.entry())
+                .satisfies(corruption -> {
+                    assertThat(corruption.start()).isEqualTo(lost.start());
+                    assertThat(corruption.end()).isEqualTo(lost.end());
+                    assertThat(corruption.problem())
+                            .contains("data.evts at offset " + lost.start());
+                    assertThat(corruption.entryHeader())
                             .extracting(CorruptRange.Header::partitionId)
                             .isEqualTo(1);
                 });
@@ -152,7 +153,10 @@ final class StoreFilesTest {
         ScanResult walk = walk(1);
 
         assertThat(walk.frames()).isEqualTo(without(before, lost));
-        assertThat(walk.damages()).extracting(CorruptRange::entry).containsOnlyNulls().hasSize(1);
+        assertThat(walk.corruptions())
+                .extracting(CorruptRange::entryHeader)
+                .containsOnlyNulls()
+                .hasSize(1);
         disk.start();
     }
 
@@ -167,7 +171,7 @@ final class StoreFilesTest {
         disk.flip(1, last.start() + 12);
         ScanResult walk = walk(1);
 
-        assertThat(walk.damages()).isEmpty();
+        assertThat(walk.corruptions()).isEmpty();
         assertThat(walk.tornTail()).isTrue();
         assertThat(walk.end()).isEqualTo(last.start());
         disk.start();
@@ -183,8 +187,10 @@ final class StoreFilesTest {
         }
         ScanResult walk = walk(1);
 
-        assertThat(walk.damages()).extracting(CorruptRange::start).containsExactly(last.start());
-        assertThat(walk.damages().getFirst().problem()).contains("was truncated");
+        assertThat(walk.corruptions())
+                .extracting(CorruptRange::start)
+                .containsExactly(last.start());
+        assertThat(walk.corruptions().getFirst().problem()).contains("was truncated");
         assertThat(walk.tornTail()).isFalse();
         disk.start();
     }
@@ -199,7 +205,9 @@ final class StoreFilesTest {
             file.setSize(last.start() + 1);
         }
 
-        assertThat(walk(1).damages()).extracting(CorruptRange::start).containsExactly(last.start());
+        assertThat(walk(1).corruptions())
+                .extracting(CorruptRange::start)
+                .containsExactly(last.start());
         disk.start();
     }
 
@@ -214,7 +222,7 @@ final class StoreFilesTest {
         ScanResult walk = walk(files, open);
 
         assertThat(walk.frames()).isEqualTo(starts(1));
-        assertThat(walk.damages()).isEmpty();
+        assertThat(walk.corruptions()).isEmpty();
         assertThat(walk.tornTail()).isFalse();
     }
 
@@ -225,9 +233,9 @@ final class StoreFilesTest {
         SegmentFile open = files.segments(0).getLast();
         int before = disk.frames(1).size();
         int frames = 0;
-        try (FrameWalk walk = files.walk(open, _ -> disk.append(0, "y"))) {
+        try (FrameWalk walk = files.walkFrames(open, _ -> disk.append(0, "y"))) {
             while (walk.next()) {
-                assertThat(walk.damage()).isNull();
+                assertThat(walk.corruptRange()).isNull();
                 frames++;
             }
         }
@@ -257,10 +265,10 @@ final class StoreFilesTest {
         StoreOptions options = StoreOptions.defaults().withPartitioning(2, 1);
         EventStore.open(directory, options).close();
         try (StoreFiles files = StoreFiles.open(directory)) {
-            assertThat(files.holder()).isEmpty();
+            assertThat(files.lockHolder()).isEmpty();
             try (EventStore store = EventStore.open(directory, options)) {
                 String self = String.valueOf(ProcessHandle.current().pid());
-                assertThat(files.holder()).hasValue(self);
+                assertThat(files.lockHolder()).hasValue(self);
                 assertThatThrownBy(files::lock).hasMessageContaining("in use by process " + self);
                 assertThat(store.partitioning()).isEqualTo(files.partitioning());
             }
@@ -279,15 +287,16 @@ final class StoreFilesTest {
         try (StoreFiles files = StoreFiles.open(FileDevice.open(directory))) {
             for (int bucket = 0; bucket < 4; bucket++) {
                 SegmentFile segment = files.segments(bucket).getFirst();
-                try (FrameWalk cached = files.walk(segment, _ -> {});
-                        FrameWalk uncached = files.walk(segment, /* uncached= */ true, _ -> {})) {
+                try (FrameWalk cached = files.walkFrames(segment, _ -> {});
+                        FrameWalk uncached =
+                                files.walkFrames(segment, /* uncached= */ true, _ -> {})) {
                     boolean hasFrame;
                     do {
                         hasFrame = cached.next();
                         assertThat(uncached.next()).isEqualTo(hasFrame);
                         assertThat(uncached.fileOffset()).isEqualTo(cached.fileOffset());
-                        assertThat(cached.damage()).isNull();
-                        assertThat(uncached.damage()).isNull();
+                        assertThat(cached.corruptRange()).isNull();
+                        assertThat(uncached.corruptRange()).isNull();
                     } while (hasFrame);
                 }
             }

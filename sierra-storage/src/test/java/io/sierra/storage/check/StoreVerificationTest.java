@@ -116,15 +116,15 @@ final class StoreVerificationTest {
         try (TestStore store = new TestStore(1)) {
             store.append(0, "first");
             StoreFiles files = StoreFiles.open(store.disk());
-            store.disk().createDirectories(files.segment(0, 1).directory());
+            store.disk().createDirectories(files.segmentId(0, 1).directory());
             CheckFindingRecorder recorder = new CheckFindingRecorder();
             SyncedLogPosition before = new SyncedLogPosition(0, store.entry(0, 0).end());
             IntFunction<SyncedLogPosition> rollsAfterFirstCall =
                     _ -> {
-                        if (store.bucket().segments() > 1) {
+                        if (store.bucket().segmentCount() > 1) {
                             return new SyncedLogPosition(1, SegmentHeader.LENGTH_BYTES + 1);
                         }
-                        while (store.bucket().segments() == 1) {
+                        while (store.bucket().segmentCount() == 1) {
                             store.append(0, "x".repeat(20_000));
                         }
                         return before;
@@ -409,7 +409,7 @@ final class StoreVerificationTest {
 
             assertThat(finding.versions()).hasSize(20);
             assertThat(finding.moreStreams()).isEqualTo(10);
-            assertThat(finding.lostLines())
+            assertThat(finding.describeLosses())
                     .hasSize(22)
                     .anyMatch(line -> line.matches("stream 'user-\\d+' versions? \\d+.*"))
                     .endsWith("versions of 10 more streams");
@@ -461,7 +461,7 @@ final class StoreVerificationTest {
         appendFrame(1, TestEventFactory.id(3), "stream-7", 0);
         appendFrame(1, TestEventFactory.id(4), "stream-7", 1);
         appendFrame(1, TestEventFactory.id(5), "stream-7", 4);
-        damageBodies(first, first + 1, first + 3);
+        corruptBodies(first, first + 1, first + 3);
 
         assertThat(verify().findings)
                 .filteredOn(f -> f.losses().isEmpty())
@@ -479,7 +479,7 @@ final class StoreVerificationTest {
         appendFrame(1, TestEventFactory.id(4), "stream-7", 2);
         appendFrame(1, TestEventFactory.id(5), "stream-7", 3);
         appendFrame(1, TestEventFactory.id(6), "stream-8", 3);
-        damageBodies(first, first + 1);
+        corruptBodies(first, first + 1);
 
         assertThat(verify().findings)
                 .filteredOn(f -> f.losses().isEmpty())
@@ -488,12 +488,12 @@ final class StoreVerificationTest {
     }
 
     /** Corrupts frame bodies in the last segment. Locates all first: corruption shifts entries. */
-    private void damageBodies(int... entries) throws IOException {
-        List<Frame> damaged = new ArrayList<>();
+    private void corruptBodies(int... entries) throws IOException {
+        List<Frame> corrupted = new ArrayList<>();
         for (int entry : entries) {
-            damaged.add(disk.entry(SEGMENTS - 1, entry));
+            corrupted.add(disk.entry(SEGMENTS - 1, entry));
         }
-        for (Frame frame : damaged) {
+        for (Frame frame : corrupted) {
             disk.flip(SEGMENTS - 1, frame.end() - 12);
         }
     }
@@ -635,8 +635,8 @@ final class StoreVerificationTest {
     private long sequenceOf(int segmentNumber, long frameOffset) throws IOException {
         StoreFiles files = StoreFiles.open(disk.disk());
         SegmentFile segment = files.segments(0).get(segmentNumber);
-        try (FrameWalk scan = files.walk(segment, _ -> {})) {
-            while (scan.next() && scan.damage() == null) {
+        try (FrameWalk scan = files.walkFrames(segment, _ -> {})) {
+            while (scan.next() && scan.corruptRange() == null) {
                 if (scan.frame().fileOffset() == frameOffset) {
                     return scan.frame().firstSequence();
                 }
@@ -652,8 +652,8 @@ final class StoreVerificationTest {
         SegmentFile open = files.segments(0).getLast();
         LogEntry entry = null;
         long end;
-        try (FrameWalk scan = files.walk(open, _ -> {})) {
-            while (scan.next() && scan.damage() == null) {
+        try (FrameWalk scan = files.walkFrames(open, _ -> {})) {
+            while (scan.next() && scan.corruptRange() == null) {
                 var frame = scan.frame();
                 if (frame.kind() == FrameKind.EVENTS && frame.partitionId() == partitionId) {
                     entry =

@@ -24,14 +24,14 @@ final class SeedTest {
         String identity;
         try (Device device = FileDevice.open(directory)) {
             device.create(BackupDirectoryLayout.UNFINISHED_RESTORE).close();
-            device.createDirectories(BackupDirectoryLayout.preparedDirectory(0));
-            identity = device.identityOf(ArchiveOwnerFile.IDENTIFIED);
-            new Seed(device).adoptStandby();
+            device.createDirectories(BackupDirectoryLayout.standbyRecordsDirectory(0));
+            identity = device.directoryIdentityOf(ArchiveOwnerFile.IDENTIFIED);
+            new Seed(device).createFromStandby();
         }
         Device device = FileDevice.open(directory);
         StoreEngine store =
                 StoreEngine.open(device, TestOptions.smallSegments(1, 1), InstantSource.system());
-        assertThat(store.isBlank()).isTrue();
+        assertThat(store.hasNoEntriesOrVotes()).isTrue();
         CloneStagingDirectory staging = new CloneStagingDirectory(device);
         staging.setSource(sourceOf(/* node= */ 0, store));
         staging.setSource(sourceOf(/* node= */ 2, store));
@@ -50,7 +50,7 @@ final class SeedTest {
             device.create(BackupDirectoryLayout.UNFINISHED_RESTORE).close();
             device.createDirectories(SegmentId.segmentsDirectory(0));
 
-            new Seed(device).adoptStandby();
+            new Seed(device).createFromStandby();
 
             assertThat(new Seed(device).exists()).isFalse();
             assertThat(device.exists(BackupDirectoryLayout.UNFINISHED_RESTORE)).isTrue();
@@ -59,6 +59,6 @@ final class SeedTest {
 
     private static CloneSource sourceOf(int node, StoreEngine store) throws IOException {
         return new CloneSource(
-                node, /* incarnation= */ 1, store.meta().storeId(), /* bucketCount= */ 1);
+                node, /* incarnation= */ 1, store.metadata().storeId(), /* bucketCount= */ 1);
     }
 }

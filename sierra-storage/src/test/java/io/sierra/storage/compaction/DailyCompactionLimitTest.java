@@ -52,7 +52,7 @@ final class DailyCompactionLimitTest {
 
     private static void roll(ExpiryFixture fixture) throws IOException {
         BucketStore bucket = fixture.store.engine().bucket(0);
-        bucket.endSegmentSoon(openSegment(fixture));
+        bucket.requestSegmentRoll(openSegment(fixture));
         bucket.runMaintenance();
         fixture.settle();
     }

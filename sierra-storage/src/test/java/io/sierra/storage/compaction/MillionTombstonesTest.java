@@ -83,7 +83,7 @@ final class MillionTombstonesTest {
             try (TombstoneFixture leader = leader().start(AMPLE_BYTES);
                     TombstoneFixture voter = machine("voter").startReplica(AMPLE_BYTES)) {
                 List<EncodedEntry> entries = new ArrayList<>();
-                leader.bucket.onAppended(entries::add);
+                leader.bucket.setAppendListener(entries::add);
                 for (int first = 0; first < TRIMS; first += TRIMS_PER_ROUND) {
                     leader.deleteCarts(first, first + TRIMS_PER_ROUND);
                     voter.receive(entries);
@@ -110,20 +110,20 @@ final class MillionTombstonesTest {
                 while (copy.bucket.lastLogIndex(0) < leader.bucket.lastLogIndex(0)) {
                     long next = copy.bucket.lastLogIndex(0) + 1;
                     copy.receive(leader.bucket.replicatedLogs().read(0, next, 400_000));
-                    while (copy.bucket.isMakingRoomForTombstones()) {
+                    while (copy.bucket.isReclaimingTombstoneMemory()) {
                         copy.pass(1_000);
                     }
                 }
                 copy.compactAll();
-                assertThat(copy.bucket.nextErasure(0)).isEqualTo(TRIMS);
+                assertThat(copy.bucket.firstUncompactedTombstone(0)).isEqualTo(TRIMS);
             }
         }
 
         private void restartWithoutCheckpoint() throws IOException {
             Machine restored = leader();
-            CompactionCheckpoint.forget(restored.device(), 0);
+            CompactionCheckpoint.delete(restored.device(), 0);
             try (TombstoneFixture node = restored.start(AMPLE_BYTES)) {
-                assertThat(node.bucket.nextErasure(0)).isEqualTo(TRIMS - 1);
+                assertThat(node.bucket.firstUncompactedTombstone(0)).isEqualTo(TRIMS - 1);
             }
         }
     }

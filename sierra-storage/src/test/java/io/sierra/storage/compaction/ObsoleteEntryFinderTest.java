@@ -35,14 +35,14 @@ final class ObsoleteEntryFinderTest {
                 store.append(event);
             }
             SegmentId segment =
-                    new SegmentId(0, 0, SegmentId.saltOf(store.engine().meta().storeId()));
+                    new SegmentId(0, 0, SegmentId.saltOf(store.engine().metadata().storeId()));
             ObsoleteEntryFinder entries = new ObsoleteEntryFinder();
 
             try (FrameWalk frames =
-                    FrameWalk.ofNewest(
+                    FrameWalk.ofNewestSegment(
                             new ValidFrameFinder(
                                     segment, disk.openForReading(segment.dataFile())))) {
-                new LogWalk(List.of(0), entries).read(frames);
+                new LogWalk(List.of(0), entries).replayAll(frames);
             }
 
             assertThat(entries.kept()).as("the last one").hasSize(1);

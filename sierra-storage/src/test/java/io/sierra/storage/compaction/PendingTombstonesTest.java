@@ -64,26 +64,26 @@ final class PendingTombstonesTest {
 
     @Test
     void budgetOfAllBuckets_pausesRetention_thenTrims_thenErasures_untilCompaction() {
-        budget.set(/* bucketId= */ 1, BUDGET_BYTES / 2);
+        budget.setUsage(/* bucketId= */ 1, BUDGET_BYTES / 2);
 
         trimWhile(() -> !waiting.shouldPauseRetention());
         assertThat(numbers).isBetween(300L, 400L);
-        assertThat(waiting.hasSpace(FormatFeatures.EXPIRED)).isTrue();
-        trimWhile(() -> waiting.hasSpace(FormatFeatures.EXPIRED));
-        assertThat(waiting.hasSpace(FormatFeatures.ERASURES)).isTrue();
-        trimWhile(() -> waiting.hasSpace(FormatFeatures.ERASURES));
+        assertThat(waiting.isBelowLimit(FormatFeatures.EXPIRED)).isTrue();
+        trimWhile(() -> waiting.isBelowLimit(FormatFeatures.EXPIRED));
+        assertThat(waiting.isBelowLimit(FormatFeatures.ERASURES)).isTrue();
+        trimWhile(() -> waiting.isBelowLimit(FormatFeatures.ERASURES));
         assertThat(numbers).isBetween(750L, 850L);
 
         runBatch(NOW);
         waiting.rebalance(NOW + HOUR);
-        assertThat(budget.hasReached(/* percent= */ 51)).isFalse();
+        assertThat(budget.hasReachedPercent(/* percent= */ 51)).isFalse();
     }
 
     @Test
     void budgetThatAnotherBucketHasFilled_stillAllowsAFewTombstones() {
-        budget.set(/* bucketId= */ 1, BUDGET_BYTES);
+        budget.setUsage(/* bucketId= */ 1, BUDGET_BYTES);
 
-        trimWhile(() -> waiting.hasSpace(FormatFeatures.ERASURES));
+        trimWhile(() -> waiting.isBelowLimit(FormatFeatures.ERASURES));
 
         assertThat(numbers).isEqualTo(100);
     }
@@ -147,7 +147,7 @@ final class PendingTombstonesTest {
 
         assertThat(runBatch(NOW + 1_000)).hasSize(20_000);
         waiting.rebalance(NOW + 62_000);
-        assertThat(hidden.count()).isEqualTo(1);
+        assertThat(hidden.inMemoryCount()).isEqualTo(1);
     }
 
     @Test

@@ -147,7 +147,7 @@ final class SegmentCompressionTest extends SegmentCompressionTestBase {
         SegmentEraser eraser =
                 new SegmentEraser(
                         segment.id(), event -> event.hasStreamId(PERSON.utf8()), _ -> false);
-        long predicted = eraser.packedBytes(disk.openForReading(FIRST), segment.dataEnd());
+        long predicted = eraser.maxPackedBytes(disk.openForReading(FIRST), segment.dataEnd());
         eraser.writePacked(
                 disk.openForReading(FIRST),
                 segment.dataEnd(),
@@ -181,7 +181,7 @@ final class SegmentCompressionTest extends SegmentCompressionTestBase {
 
     private static boolean isGone(CompressionFixture fixture, long offset) throws IOException {
         try (FrameCursor cursor = fixture.store.engine().bucket(0).reader().cursor()) {
-            return cursor.moveToUnlessGone(FrameLocation.pack(0, offset)) == null;
+            return cursor.moveToUnlessCompacted(FrameLocation.pack(0, offset)) == null;
         }
     }
 
@@ -198,7 +198,7 @@ final class SegmentCompressionTest extends SegmentCompressionTestBase {
                     .singleElement()
                     .asString()
                     .contains("one copy");
-            fixture.store.engine().bucket(0).compressor().rewrite(0, () -> false);
+            fixture.store.engine().bucket(0).compressor().recompress(0, () -> false);
             assertThat(storedBytes(disk)).isEqualTo(storedBytes(compressed));
             assertThat(CheckFindingRecorder.ofScrub(disk).notes).isEmpty();
         }
@@ -371,7 +371,7 @@ final class SegmentCompressionTest extends SegmentCompressionTestBase {
             assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
             try (DeviceFile file = device.openUncachedForReading(FIRST);
                     DeviceFile plain = device.openUncachedForReading(TestStore.dataFile(1))) {
-                assertThat(file.stored().blockBytes()).isEqualTo(plain.blockBytes());
+                assertThat(file.physicalFile().alignmentBytes()).isEqualTo(plain.alignmentBytes());
             }
             assertThat(CheckFindingRecorder.ofScrub(device).findings).isEmpty();
             overwrite(device, 1_000, new byte[100]);

@@ -65,7 +65,7 @@ final class TombstoneHeapTest {
     }
 
     private long recordedProgress() {
-        return CompactionCheckpoint.firstPendingIn(disk, 0).applyAsLong(0);
+        return CompactionCheckpoint.readFirstPendingTombstones(disk, 0).applyAsLong(0);
     }
 
     @Test
@@ -79,7 +79,7 @@ final class TombstoneHeapTest {
             assertThat(node.pending()).isEqualTo(CARTS);
             assertThat(node.store.eraseStatus(cart(CARTS - 1)).waiting()).isEqualTo(1);
             assertThat(node.store.eraseStatus(cart(CARTS)).waiting()).isZero();
-            assertThat(node.bucket.hasTooManyOrders()).isTrue();
+            assertThat(node.bucket.hasTooManyTombstones()).isTrue();
 
             node.pass(HOUR);
             for (int second = 0; second < 50; second++) {
@@ -90,7 +90,7 @@ final class TombstoneHeapTest {
             assertThat(node.pending()).isZero();
             assertThat(DiskContentSearcher.in(disk, "secret")).isEmpty();
             node.pass(HOUR);
-            assertThat(node.bucket.hasErasures()).isFalse();
+            assertThat(node.bucket.hasPendingTombstones()).isFalse();
         }
     }
 
@@ -119,7 +119,7 @@ final class TombstoneHeapTest {
 
             node.assertCartsHidden(CARTS, 1);
             assertThat(node.tombstonesInHeap()).isLessThanOrEqualTo(FITTING);
-            assertThat(node.bucket.isMakingRoomForTombstones()).isFalse();
+            assertThat(node.bucket.isReclaimingTombstoneMemory()).isFalse();
             disk.setUsableBytes(Long.MAX_VALUE / 2);
             node.compactAll();
             assertThat(DiskContentSearcher.in(disk, "secret")).isEmpty();
@@ -131,7 +131,7 @@ final class TombstoneHeapTest {
         try (TombstoneFixture source = leader.start(AMPLE_BYTES);
                 TombstoneFixture voter = machine.startReplica(SMALL_BYTES)) {
             List<EncodedEntry> entries = new ArrayList<>();
-            source.bucket.onAppended(entries::add);
+            source.bucket.setAppendListener(entries::add);
             source.deleteCarts(0, CARTS);
 
             voter.receive(entries);
@@ -139,8 +139,8 @@ final class TombstoneHeapTest {
 
             voter.assertCartsHidden(CARTS, 1);
             assertThat(voter.tombstonesInHeap()).isLessThanOrEqualTo(FITTING);
-            assertThat(voter.bucket.isMakingRoomForTombstones()).isFalse();
-            assertThat(entries.stream().map(voter.bucket.replicatedLogs()::withoutErased))
+            assertThat(voter.bucket.isReclaimingTombstoneMemory()).isFalse();
+            assertThat(entries.stream().map(voter.bucket.replicatedLogs()::stripDeletedEvents))
                     .as("entries for other nodes")
                     .noneMatch(entry -> new String(entry.frame(), UTF_8).contains("secret"));
         }
@@ -159,7 +159,7 @@ final class TombstoneHeapTest {
                 long next = copy.bucket.lastLogIndex(0) + 1;
                 copy.receive(source.bucket.replicatedLogs().read(0, next, /* maxBytes= */ 10_000));
                 assertThat(copy.pending()).isLessThan(2 * FITTING);
-                while (copy.bucket.isMakingRoomForTombstones()) {
+                while (copy.bucket.isReclaimingTombstoneMemory()) {
                     assertThat(++pausedSeconds).isLessThan(50);
                     copy.pass(SECOND);
                 }
@@ -174,16 +174,16 @@ final class TombstoneHeapTest {
     void tombstonesNewerThanTheCopy_doNotPauseIt() throws IOException {
         try (TombstoneFixture source = leader.start(AMPLE_BYTES);
                 TombstoneFixture copy = machine.startReplica(SMALL_BYTES)) {
-            assertThat(copy.bucket.isMakingRoomForTombstones()).isFalse();
+            assertThat(copy.bucket.isReclaimingTombstoneMemory()).isFalse();
             List<EncodedEntry> entries = new ArrayList<>();
-            source.bucket.onAppended(entries::add);
+            source.bucket.setAppendListener(entries::add);
             source.pass(SECOND);
             source.deleteCarts(0, 2 * FITTING);
 
             copy.receive(entries);
 
             assertThat(copy.pending()).isGreaterThan(copy.tombstonesInHeap());
-            assertThat(copy.bucket.isMakingRoomForTombstones()).isFalse();
+            assertThat(copy.bucket.isReclaimingTombstoneMemory()).isFalse();
         }
     }
 
@@ -206,7 +206,7 @@ final class TombstoneHeapTest {
             assertThat(node.store.eraseStatus(cart(CARTS - 1)).problem()).isNotNull();
             assertThat(node.pending()).isEqualTo(CARTS);
             assertThat(node.tombstonesInHeap()).isLessThanOrEqualTo(FITTING);
-            assertThat(node.bucket.isMakingRoomForTombstones()).isFalse();
+            assertThat(node.bucket.isReclaimingTombstoneMemory()).isFalse();
             assertThat(recordedProgress()).isZero();
             node.assertCartsHidden(CARTS, 1);
         }
@@ -218,7 +218,7 @@ final class TombstoneHeapTest {
         try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {
             node.deleteCarts(CARTS, CARTS + 10);
         }
-        CompactionCheckpoint.forget(disk, 0);
+        CompactionCheckpoint.delete(disk, 0);
 
         try (TombstoneFixture node = machine.start(SMALL_BYTES)) {
             assertThat(recordedProgress()).isEqualTo(CARTS);
@@ -232,12 +232,12 @@ final class TombstoneHeapTest {
             throws IOException {
         try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {
             node.store.append(TestEventFactory.event("old-1", "secret"));
-            NewEvent prefix = ExpiryTombstoneFactory.prefix(0, "old-", List.of(), 0, 1);
-            node.store.append(Tombstone.keyOf(0), List.of(prefix));
+            NewEvent prefix = ExpiryTombstoneFactory.createPrefixExpiry(0, "old-", List.of(), 0, 1);
+            node.store.append(Tombstone.partitionKeyOf(0), List.of(prefix));
             node.deleteCarts(0, CARTS);
             node.compactAll();
         }
-        CompactionCheckpoint.forget(disk, 0);
+        CompactionCheckpoint.delete(disk, 0);
 
         try (TombstoneFixture node = machine.start(SMALL_BYTES)) {
             assertThat(recordedProgress()).isZero();
@@ -289,7 +289,7 @@ final class TombstoneHeapTest {
         try (TombstoneFixture source = leader.start(AMPLE_BYTES);
                 TombstoneFixture replica = machine.startReplica(AMPLE_BYTES)) {
             List<EncodedEntry> entries = new ArrayList<>();
-            source.bucket.onAppended(entries::add);
+            source.bucket.setAppendListener(entries::add);
             source.store.append(TestEventFactory.event(sensor.toString(), "first"));
             source.store.append(
                     source.store.partitionKeyOf(sensor),
@@ -297,7 +297,7 @@ final class TombstoneHeapTest {
                             TestEventFactory.event(sensor.toString(), "second"),
                             TestEventFactory.event("{a}other", "kept")));
             source.store.trimAll(sensor);
-            entries.set(1, source.bucket.replicatedLogs().withoutErased(entries.get(1)));
+            entries.set(1, source.bucket.replicatedLogs().stripDeletedEvents(entries.get(1)));
             source.deleteCarts(0, CARTS);
             replica.receive(entries);
         }
@@ -315,12 +315,13 @@ final class TombstoneHeapTest {
         StreamId cart = cart(0);
         byte[] payload = ErasurePayloads.of(cart, cart.defaultPartitionKey(), 0, 0, 0, 0);
         try (TombstoneFixture node = machine.startReplica(AMPLE_BYTES)) {
-            node.bucket.follow(0, CARTS, /* timeNanos= */ 0, payload, Long.MAX_VALUE);
+            node.bucket.applyTombstoneToRemovedReplica(
+                    0, CARTS, /* timeNanos= */ 0, payload, Long.MAX_VALUE);
             node.compactAll();
         }
 
         try (TombstoneFixture node = machine.startReplica(AMPLE_BYTES)) {
-            assertThat(node.bucket.hasErasures()).isFalse();
+            assertThat(node.bucket.hasPendingTombstones()).isFalse();
             assertThat(recordedProgress()).isEqualTo(CARTS);
         }
     }
@@ -339,7 +340,7 @@ final class TombstoneHeapTest {
             try (TombstoneFixture ample = machines.get(0).start(AMPLE_BYTES);
                     TombstoneFixture tiny = machines.get(1).start(random.nextInt(6_000))) {
                 for (int step = 0; step < 200; step++) {
-                    while (tiny.bucket.hasTooManyOrders()) { // before a trim would be rejected
+                    while (tiny.bucket.hasTooManyTombstones()) { // before a trim would be rejected
                         ample.pass(HOUR);
                         tiny.pass(HOUR);
                     }
@@ -360,7 +361,7 @@ final class TombstoneHeapTest {
                 }
             }
             if (random.nextBoolean()) {
-                CompactionCheckpoint.forget(disk, 0);
+                CompactionCheckpoint.delete(disk, 0);
             }
         }
         assertThat(hadExcess).isTrue();
@@ -390,9 +391,9 @@ final class TombstoneHeapTest {
             case 5 -> {
                 String prefix = random.nextBoolean() ? "t-" : "t-{";
                 NewEvent tombstone =
-                        ExpiryTombstoneFactory.prefix(
+                        ExpiryTombstoneFactory.createPrefixExpiry(
                                 partitionId, prefix, List.of("t-{1}k*", "t-2"), 0, end - 3);
-                store.append(Tombstone.keyOf(partitionId), List.of(tombstone));
+                store.append(Tombstone.partitionKeyOf(partitionId), List.of(tombstone));
             }
             case 6, 7, 8, 9 -> node.pass(random.nextBoolean() ? SECOND : HOUR / 3);
             default -> store.append(TestEventFactory.event(stream.toString(), payload));

@@ -17,7 +17,7 @@ final class LowThreadPriorityTest {
         int before = niceness();
         FutureTask<Integer> other =
                 new FutureTask<>(() -> {
-                    ThreadPriorityLowerer.takeForThisThread();
+                    ThreadPriorityLowerer.lowerCurrentThread();
                     return niceness();
                 });
 

@@ -52,7 +52,7 @@ final class ReplicaDeadlineTest {
     @BeforeEach
     void placeAnOrder() throws IOException {
         other = TestStores.openReplica(new MemoryDevice(), OPTIONS);
-        other.engine().bucket(0).onAppended(entriesOfOther::add);
+        other.engine().bucket(0).setAppendListener(entriesOfOther::add);
         open();
         order = streamIn(PARTITION);
         stage(other, OLD_TERM, order, NewEvent.of(order.toString(), "Placed", ""), record(order));
@@ -94,13 +94,17 @@ final class ReplicaDeadlineTest {
         commit(0);
         PartitionKey key = order.defaultPartitionKey();
         NewTombstone tombstone =
-                NewTombstone.of(
+                NewTombstone.createErasure(
                         store.engine().reader(), PARTITION, order, key, 2, 0, 0, null, null);
         List<NewEvent> events = List.of(Objects.requireNonNull(tombstone).event());
         assertThat(
                         store.engine()
                                 .bucket(0)
-                                .stage(Tombstone.keyOf(PARTITION), events, OLD_TERM, millis))
+                                .stageAppend(
+                                        Tombstone.partitionKeyOf(PARTITION),
+                                        events,
+                                        OLD_TERM,
+                                        millis))
                 .isInstanceOf(AppendResult.Appended.class);
         close();
         open();
@@ -117,7 +121,7 @@ final class ReplicaDeadlineTest {
         store = TestStores.openReplica(disk, OPTIONS);
         deadlines =
                 new DeadlineService(
-                        List.of(store.engine().buckets().getFirst().deadlines()),
+                        List.of(store.engine().buckets().getFirst().deadlineScheduler()),
                         store.partitioning(),
                         store.engine().reader(),
                         disk,
@@ -150,7 +154,7 @@ final class ReplicaDeadlineTest {
 
     private void stage(EventStore target, long term, StreamId stream, NewEvent... events) {
         PartitionKey key = stream.defaultPartitionKey();
-        assertThat(target.engine().bucket(0).stage(key, List.of(events), term, millis))
+        assertThat(target.engine().bucket(0).stageAppend(key, List.of(events), term, millis))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
@@ -158,8 +162,8 @@ final class ReplicaDeadlineTest {
         BucketStore bucket = store.engine().bucket(0);
         bucket.write();
         bucket.sync();
-        bucket.drainStaged((_, _) -> {});
-        bucket.confirm(partitionId, bucket.lastLogIndex(partitionId));
+        bucket.drainStagedLogEnds((_, _) -> {});
+        bucket.commit(partitionId, bucket.lastLogIndex(partitionId));
         bucket.endBatch();
     }
 
@@ -169,11 +173,12 @@ final class ReplicaDeadlineTest {
         assertThat(store.engine().bucket(0).replicatedLogs().append(entriesOfOther.getLast()))
                 .isTrue();
         commit(PARTITION);
-        store.engine().bucket(0).forgetAppends(PARTITION);
+        store.engine().bucket(0).clearAppendCaches(PARTITION);
     }
 
     private void runUntil(long term, BooleanSupplier condition) {
-        BucketStore.Leader leader = new BucketStore.Leader(term, millis, /* refusesNew= */ null);
+        BucketStore.Leader leader =
+                new BucketStore.Leader(term, millis, /* newAppendRejection= */ null);
         do {
             assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
             nanos += 1_000_000;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code StoreEngine.reportDamage}, by which the scrub takes a partition offline. */
+/** Tests {@code StoreEngine.reportCorruption}, by which the scrub takes a partition offline. */
 final class CorruptionReportTest {
     private TestStore disk;
 
@@ -27,8 +27,8 @@ final class CorruptionReportTest {
     }
 
     @Test
-    void reportDamage_takesEffectImmediatelyAndSurvivesPowerLoss() throws IOException {
-        disk.store().engine().reportDamage(0, "lost in the dark");
+    void reportCorruption_takesEffectImmediatelyAndSurvivesPowerLoss() throws IOException {
+        disk.store().engine().reportCorruption(0, "lost in the dark");
         assertOnlyPartitionZeroIsOutOfService();
 
         disk.losePower();
@@ -39,15 +39,15 @@ final class CorruptionReportTest {
 
     /** The caller learns that the report is not durable, and the next report persists it. */
     @Test
-    void reportDamage_throwsIfItCannotBePersisted() throws IOException {
+    void reportCorruption_throwsIfItCannotBePersisted() throws IOException {
         disk.shutDown();
         disk.startWithFault(Operation.CREATE, "damage");
-        assertThatThrownBy(() -> disk.store().engine().reportDamage(0, "lost"))
+        assertThatThrownBy(() -> disk.store().engine().reportCorruption(0, "lost"))
                 .isInstanceOf(IOException.class);
         assertOnlyPartitionZeroIsOutOfService();
 
         disk.faults().heal();
-        disk.store().engine().reportDamage(0, "lost");
+        disk.store().engine().reportCorruption(0, "lost");
         disk.losePower();
         disk.start();
         assertOnlyPartitionZeroIsOutOfService();

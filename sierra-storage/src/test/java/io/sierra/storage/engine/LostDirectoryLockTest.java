@@ -56,8 +56,8 @@ class LostDirectoryLockTest {
         assertThat(append())
                 .isInstanceOfSatisfying(
                         AppendResult.Refused.class,
-                        refused ->
-                                assertThat(refused.failure())
+                        rejected ->
+                                assertThat(rejected.failure())
                                         .isInstanceOf(Failure.WriteFailed.class)
                                         .asString()
                                         .contains(REASON));
@@ -67,7 +67,7 @@ class LostDirectoryLockTest {
 
     @Test
     void lockLossDuringSync_doesNotCommitTheAppend() throws IOException {
-        bucket.stage(key(0), List.of(event(0, "x")), BucketStore.ALONE_TERM, 0);
+        bucket.stageAppend(key(0), List.of(event(0, "x")), BucketStore.ALONE_TERM, 0);
         bucket.write();
         take();
         assertThatIOException().isThrownBy(bucket::sync).withMessageStartingWith(REASON);

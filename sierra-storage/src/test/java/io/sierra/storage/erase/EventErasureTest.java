@@ -290,8 +290,8 @@ final class EventErasureTest extends EventErasureTestBase {
                 openReplica(
                         OPTIONS.withSegmentSizeBytes(4 << 20), /* spareAfterBytes= */ 100_000)) {
             stage(store, OTHER.defaultPartitionKey(), event(OTHER, "kept", id(1)));
-            stage(store, Tombstone.keyOf(0), tombstone());
-            store.engine().bucket(0).confirm(0, 2);
+            stage(store, Tombstone.partitionKeyOf(0), tombstone());
+            store.engine().bucket(0).commit(0, 2);
 
             compactAll(store);
 
@@ -301,7 +301,7 @@ final class EventErasureTest extends EventErasureTestBase {
         assertVerifies(disk);
     }
 
-    /** Opens a replicated store, in which only {@link BucketStore#confirm} commits entries. */
+    /** Opens a replicated store, in which only {@link BucketStore#commit} commits entries. */
     private EventStore openReplica(StoreOptions options) throws IOException {
         return openReplica(options, /* spareAfterBytes= */ Long.MAX_VALUE);
     }
@@ -328,11 +328,11 @@ final class EventErasureTest extends EventErasureTestBase {
 
     private void stage(EventStore store, PartitionKey key, NewEvent event) throws IOException {
         BucketStore bucket = store.engine().bucket(0);
-        assertThat(bucket.stage(key, List.of(event), /* term= */ 1, nowMillis))
+        assertThat(bucket.stageAppend(key, List.of(event), /* term= */ 1, nowMillis))
                 .isInstanceOf(AppendResult.Appended.class);
         bucket.write();
         bucket.sync();
-        bucket.drainStaged((_, _) -> {});
+        bucket.drainStagedLogEnds((_, _) -> {});
         bucket.endBatch();
     }
 
@@ -346,10 +346,11 @@ final class EventErasureTest extends EventErasureTestBase {
             stage(store, PERSON.defaultPartitionKey(), event(PERSON, SECRET, id(1)));
             store.engine()
                     .bucket(0)
-                    .follow(0, 0, nowMillis * 1_000_000, firstEventErasure(), Long.MAX_VALUE);
+                    .applyTombstoneToRemovedReplica(
+                            0, 0, nowMillis * 1_000_000, firstEventErasure(), Long.MAX_VALUE);
             compactAll(store);
             assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
-            store.engine().bucket(0).confirm(0, 1);
+            store.engine().bucket(0).commit(0, 1);
             assertThat(read(store, PERSON)).hasSize(1).allMatch(e -> e.name().equals("$erased"));
         }
         assertVerifies(disk);
@@ -360,11 +361,12 @@ final class EventErasureTest extends EventErasureTestBase {
     void partitionThatReturnsToTheNode_appliesItsTombstonesAgain() throws IOException {
         try (EventStore store = openReplica(OPTIONS)) {
             BucketStore bucket = store.engine().bucket(0);
-            bucket.follow(0, 0, nowMillis * 1_000_000, firstEventErasure(), Long.MAX_VALUE);
+            bucket.applyTombstoneToRemovedReplica(
+                    0, 0, nowMillis * 1_000_000, firstEventErasure(), Long.MAX_VALUE);
             compactAll(store);
             stage(store, PERSON.defaultPartitionKey(), event(PERSON, SECRET, id(1)));
-            stage(store, Tombstone.keyOf(0), tombstone());
-            bucket.confirm(0, 2);
+            stage(store, Tombstone.partitionKeyOf(0), tombstone());
+            bucket.commit(0, 2);
             assertThat(read(store, PERSON)).hasSize(1).allMatch(e -> e.name().equals("$erased"));
             compactAll(store);
             assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
@@ -390,13 +392,13 @@ final class EventErasureTest extends EventErasureTestBase {
         try (EventStore store = openReplica(options)) {
             BucketStore bucket = store.engine().bucket(0);
             stage(store, key, event(PERSON, SECRET, id(1)));
-            stage(store, Tombstone.keyOf(partitionId), tombstone());
+            stage(store, Tombstone.partitionKeyOf(partitionId), tombstone());
             for (int i = 0; bucket.status().segments() < 5; i++) {
                 stage(store, TestStore.key(1 - partitionId), event(OTHER, "o" + i, id(10 + i)));
-                bucket.confirm(1 - partitionId, bucket.lastLogIndex(1 - partitionId));
+                bucket.commit(1 - partitionId, bucket.lastLogIndex(1 - partitionId));
                 background.settle(SETTLE_LIMIT);
             }
-            bucket.confirm(partitionId, 2);
+            bucket.commit(partitionId, 2);
             compactAll(store);
             assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
         }
@@ -409,10 +411,10 @@ final class EventErasureTest extends EventErasureTestBase {
         int partitionId = store.partitioning().partitionOf(PERSON.defaultPartitionKey());
         int other = 1 - partitionId;
         stage(store, PERSON.defaultPartitionKey(), event(PERSON, SECRET, id(1)));
-        stage(store, Tombstone.keyOf(partitionId), tombstone());
+        stage(store, Tombstone.partitionKeyOf(partitionId), tombstone());
         for (int i = 0; bucket.status().segments() < 3; i++) {
             stage(store, TestStore.key(other), event(OTHER, "kept " + i, id(10 + i)));
-            bucket.confirm(other, bucket.lastLogIndex(other));
+            bucket.commit(other, bucket.lastLogIndex(other));
             background.settle(SETTLE_LIMIT);
         }
         return partitionId;
@@ -424,8 +426,8 @@ final class EventErasureTest extends EventErasureTestBase {
             throws IOException {
         try (EventStore store = openReplica(OPTIONS.withPartitioning(2, 1))) {
             int partitionId = carryOverEventAndTombstone(store);
-            damageFrameWith("kept 3", isInHeader);
-            store.engine().bucket(0).confirm(partitionId, 2);
+            corruptFrameWith("kept 3", isInHeader);
+            store.engine().bucket(0).commit(partitionId, 2);
             compactAll(store);
 
             assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
@@ -441,8 +443,8 @@ final class EventErasureTest extends EventErasureTestBase {
     void corruptUnindexedCopyOfAnEvent_blocksItsErasure(boolean isInHeader) throws IOException {
         try (EventStore store = openReplica(OPTIONS.withPartitioning(2, 1))) {
             int partitionId = carryOverEventAndTombstone(store);
-            damageFrameWith(SECRET, isInHeader);
-            store.engine().bucket(0).confirm(partitionId, 2);
+            corruptFrameWith(SECRET, isInHeader);
+            store.engine().bucket(0).commit(partitionId, 2);
             runDueCompaction(store);
 
             assertThat(store.eraseStatus(PERSON).problem())

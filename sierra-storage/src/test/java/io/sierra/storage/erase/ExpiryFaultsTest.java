@@ -172,7 +172,7 @@ final class ExpiryFaultsTest {
             append(fixture, SENSOR, 2);
             NewTombstone slow =
                     Objects.requireNonNull(
-                            ExpiryTombstoneFactory.trimAll(
+                            ExpiryTombstoneFactory.createTrimAll(
                                     reader, 0, sensor, key, reader.watermark(0), null, null));
             append(fixture, SENSOR, 1);
             fixture.trimAll(SENSOR);
@@ -180,7 +180,7 @@ final class ExpiryFaultsTest {
 
             fixture.store.append(slow.partitionKey(), List.of(slow.event()));
 
-            assertThat(reader.generationStart(sensor, key, Long.MAX_VALUE)).isEqualTo(3);
+            assertThat(reader.generationStartVersion(sensor, key, Long.MAX_VALUE)).isEqualTo(3);
         }
     }
 
@@ -208,9 +208,10 @@ final class ExpiryFaultsTest {
             EventVisitor visitor = found -> seen.add(found.partitionSequence());
 
             assertThatThrownBy(() ->
-                            ReaderPoolGuard.call(() -> store.scanPartition(0, all, 1, visitor)))
+                            ReaderPoolGuard.callWithoutColdStorage(
+                                    () -> store.scanPartition(0, all, 1, visitor)))
                     .isInstanceOf(ReaderPoolGuard.InArchiveException.class);
-            ReaderPoolGuard.call(() -> store.scanStream(sensor, all, 1, visitor));
+            ReaderPoolGuard.callWithoutColdStorage(() -> store.scanStream(sensor, all, 1, visitor));
             store.scanPartition(0, all, 1, visitor);
 
             assertThat(seen).containsExactly(11_999L, 11_999L);

@@ -128,7 +128,7 @@ final class ExpiryTest {
 
     private void deleteIndexes() throws IOException {
         for (int segment = 0; disk.exists(new SegmentId(0, segment, 0).dataFile()); segment++) {
-            OfflineIndexFileManager.forgetEvents(disk, SegmentId.bucketDirectory(0), segment);
+            OfflineIndexFileManager.deleteEventIdIndex(disk, SegmentId.bucketDirectory(0), segment);
         }
     }
 
@@ -182,13 +182,13 @@ final class ExpiryTest {
             assertThat(
                             store.engine()
                                     .reader()
-                                    .generationStart(
+                                    .generationStartVersion(
                                             SENSOR, SENSOR.defaultPartitionKey(), Long.MAX_VALUE))
                     .isEqualTo(58);
             assertThat(
                             store.engine()
                                     .reader()
-                                    .generationStart(
+                                    .generationStartVersion(
                                             ORDER, ORDER.defaultPartitionKey(), Long.MAX_VALUE))
                     .isZero();
             assertThat(tryToAppend(store, SENSOR, ExpectedVersion.empty()))
@@ -208,14 +208,14 @@ final class ExpiryTest {
             store.append(key, List.of(event(snapshots, 77, ExpectedVersion.any())));
             store.trim(ORDER, 3);
             assertThat(store.get(id(77), _ -> true)).isTrue();
-            assertThat(store.engine().reader().generationStart(ORDER, key, Long.MAX_VALUE))
+            assertThat(store.engine().reader().generationStartVersion(ORDER, key, Long.MAX_VALUE))
                     .isZero();
 
             assertThat(store.trimAll(ORDER)).isZero();
             store.append(key, List.of(event(snapshots, 78, ExpectedVersion.empty())));
 
             assertThat(store.get(id(77), _ -> true)).isFalse();
-            assertThat(store.engine().reader().generationStart(ORDER, key, Long.MAX_VALUE))
+            assertThat(store.engine().reader().generationStartVersion(ORDER, key, Long.MAX_VALUE))
                     .isEqualTo(3);
             compactAll(store);
             assertThat(DiskContentSearcher.in(disk, "reading 77.")).isEmpty();
@@ -257,7 +257,7 @@ final class ExpiryTest {
             append(store, SENSOR, 2);
             store.trim(SENSOR, tombstones + 1);
         }
-        CompactionCheckpoint.forget(disk, 0);
+        CompactionCheckpoint.delete(disk, 0);
         nowMillis += 2 * HOUR;
 
         try (EventStore store = open()) {
@@ -307,9 +307,9 @@ final class ExpiryTest {
                                     store.engine().reader().watermark(partitionId)
                                             - random.nextInt(9);
                             store.append(
-                                    Tombstone.keyOf(partitionId),
+                                    Tombstone.partitionKeyOf(partitionId),
                                     List.of(
-                                            ExpiryTombstoneFactory.prefix(
+                                            ExpiryTombstoneFactory.createPrefixExpiry(
                                                     partitionId,
                                                     "t-",
                                                     List.of("t-{1}k*", "t-3"),
@@ -411,7 +411,8 @@ final class ExpiryTest {
                         Long.MAX_VALUE,
                         e ->
                                 e.partitionKeyMostSignificantBits()
-                                                == Tombstone.keyOf(id).mostSignificantBits()
+                                                == Tombstone.partitionKeyOf(id)
+                                                        .mostSignificantBits()
                                         || seen.add(e.partitionSequence()));
                 assertThat(isBackwards ? seen.reversed() : seen).isEqualTo(expected);
             }

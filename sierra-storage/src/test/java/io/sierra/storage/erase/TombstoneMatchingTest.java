@@ -27,7 +27,7 @@ final class TombstoneMatchingTest {
         for (int i = 0; i < MANY; i++) {
             assertThat(erasures.add(erasure(0, i, i, i))).isTrue();
         }
-        assertThat(erasures.count()).isEqualTo(MANY);
+        assertThat(erasures.inMemoryCount()).isEqualTo(MANY);
         for (int i = 0; i < MANY; i++) {
             erasures.remove(erasure(0, i, i, i));
         }

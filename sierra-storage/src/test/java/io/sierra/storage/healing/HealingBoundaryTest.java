@@ -108,7 +108,7 @@ public final class HealingBoundaryTest {
     @ParameterizedTest
     @EnumSource
     void missingFullPredecessors_heal(LostStart lostStart) throws IOException {
-        while (node.bucket().segments() < 5) {
+        while (node.bucket().segmentCount() < 5) {
             cluster.append(
                     random.nextInt(HealingNode.PARTITIONS), "x".repeat(random.nextInt(2_000)));
         }
@@ -212,7 +212,7 @@ public final class HealingBoundaryTest {
         SegmentAges ages =
                 new SegmentAges(
                         node.store.engine(), node.disk, () -> Instant.ofEpochMilli(node.nowMillis));
-        assertThat(ages.agedEnd(1, age)).isEqualTo(18);
+        assertThat(ages.endSequenceOlderThan(1, age)).isEqualTo(18);
 
         try (HealingNode healed = node.copy()) {
             LostEnd.FILE.apply(healed, 1);
@@ -223,8 +223,8 @@ public final class HealingBoundaryTest {
             AtomicFile.write(node.disk, TestStore.dataFile(2), healed.storedBytes(2));
         }
 
-        assertThat(ages.agedEnd(1, age)).isLessThanOrEqualTo(18);
-        assertThat(ages.agedEnd(1, age)).isEqualTo(9);
+        assertThat(ages.endSequenceOlderThan(1, age)).isLessThanOrEqualTo(18);
+        assertThat(ages.endSequenceOlderThan(1, age)).isEqualTo(9);
     }
 
     static LongStream seeds() {

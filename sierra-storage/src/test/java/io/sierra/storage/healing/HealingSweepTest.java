@@ -56,7 +56,7 @@ final class HealingSweepTest {
     @EnumSource
     void corruption_heals_unlessStartupFindsItInTheOpenSegment(Layout layout) throws IOException {
         prepare(layout);
-        int segments = cluster.follower.bucket().segments();
+        int segments = cluster.follower.bucket().segmentCount();
         for (int number = 0; number < segments; number++) {
             int segment = number;
             boolean isOpen = segment == segments - 1;
@@ -134,7 +134,7 @@ final class HealingSweepTest {
                     corruption.apply(node);
                     node.start();
                 }
-                node.store.engine().healer().suspect(0, segment);
+                node.store.engine().healer().scheduleCheck(0, segment);
                 check(node, /* mayNeedOperator= */ isOpen && !isRunning);
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError(
@@ -158,7 +158,8 @@ final class HealingSweepTest {
         }
         node.assertEquals(cluster.leader);
         for (int id = 0; id < HealingNode.PARTITIONS; id++) {
-            assertThat(node.logs().promised(id)).isEqualTo(cluster.follower.logs().promised(id));
+            assertThat(node.logs().promisedTerm(id))
+                    .isEqualTo(cluster.follower.logs().promisedTerm(id));
         }
         if (cluster.follower.store.eraseStatus(null).waiting() > 0) {
             node.compact();

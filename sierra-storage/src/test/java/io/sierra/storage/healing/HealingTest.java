@@ -116,7 +116,7 @@ final class HealingTest {
 
         assertThat(node.healFrom(leader)).isEmpty();
 
-        assertThat(node.bucket().segments()).isOne();
+        assertThat(node.bucket().segmentCount()).isOne();
         assertThat(node.store.engine().healingStatus().healedSegments()).isZero();
     }
 
@@ -137,14 +137,14 @@ final class HealingTest {
         assertThat(node.offlinePartitions()).containsExactly(1);
 
         assertThat(node.healFrom(leader, third)).isEmpty();
-        assertThat(node.logs().promised(1)).isEqualTo(leader.logs().promised(1));
+        assertThat(node.logs().promisedTerm(1)).isEqualTo(leader.logs().promisedTerm(1));
         assertThat(TestStore.payloads(node.store, 1)).doesNotContain("acknowledged");
         cluster.commit(1);
         node.assertEquals(leader);
     }
 
     @Test
-    void threeReplicasWithDifferentDamage_healEachOther() throws IOException {
+    void threeReplicasWithDifferentCorruption_healEachOther() throws IOException {
         appendThree();
         List<Object> expected = leader.contents();
         List<HealingNode> nodes = List.of(leader, node, third);
@@ -322,9 +322,10 @@ final class HealingTest {
     private void reindexAndStart(int segment) throws IOException {
         StoreFiles files = StoreFiles.of(node.disk, StoreMetadata.read(node.disk));
         try (BucketReindexer reindex =
-                new BucketReindexer(node.disk, files.meta().storeId(), 0, files.partitionIds(0))) {
+                new BucketReindexer(
+                        node.disk, files.metadata().storeId(), 0, files.partitionIds(0))) {
             reindex.rebuild(segment);
-            StoreHealer.healAtStartup(files, 0, reindex.corruptSegments());
+            StoreHealer.scheduleHealingAtStartup(files, 0, reindex.corruptSegments());
         }
         node.start();
     }
@@ -354,7 +355,7 @@ final class HealingTest {
     void unreadableSector_isSkipped(int offset) throws IOException {
         cluster.fill(70, random);
         node.device.faults().makeUnreadable(TestStore.dataFile(1), offset, offset + 512L);
-        node.store.engine().healer().suspect(0, 1);
+        node.store.engine().healer().scheduleCheck(0, 1);
         byte[] before = node.storedBytes(1);
 
         for (int i = 0; i < 10 && Arrays.equals(before, node.storedBytes(1)); i++) {
@@ -435,7 +436,7 @@ final class HealingTest {
     @ValueSource(booleans = {false, true})
     void lostPromise_isHealedOnlyFromMemory(boolean restarts) throws IOException {
         int offset = (int) node.bucket().status().openSegmentBytes();
-        assertThat(node.logs().promise(0, 1_000_000)).isTrue();
+        assertThat(node.logs().promiseTerm(0, 1_000_000)).isTrue();
         appendThree();
         node.flip(0, offset + 20);
         if (restarts) {
@@ -444,9 +445,9 @@ final class HealingTest {
                     node.healFrom(leader, third), Remedy.REPLACE_NODE, "may have held a vote");
             assertThat(node.offlinePartitions()).containsExactly(0, 1, 2);
         } else {
-            node.store.engine().healer().suspect(0, 0);
+            node.store.engine().healer().scheduleCheck(0, 0);
             assertHeals();
-            assertThat(node.logs().promised(0)).isEqualTo(1_000_000);
+            assertThat(node.logs().promisedTerm(0)).isEqualTo(1_000_000);
         }
     }
 
@@ -456,7 +457,7 @@ final class HealingTest {
         node.close();
         BucketDirectorySwap.deleteTree(node.disk, "buckets/00000");
         node.start();
-        node.store.engine().healer().suspect(0, 0);
+        node.store.engine().healer().scheduleCheck(0, 0);
 
         assertProblem(
                 node.healFrom(leader),
@@ -517,7 +518,7 @@ final class HealingTest {
             }
         }
         node.start();
-        IntStream.range(0, segments).forEach(i -> node.store.engine().healer().suspect(0, i));
+        IntStream.range(0, segments).forEach(i -> node.store.engine().healer().scheduleCheck(0, i));
         assertHeals();
 
         node.corrupt(0, "event");
@@ -530,11 +531,11 @@ final class HealingTest {
         node.seal();
         node.corrupt(0, "second");
         Archiver archiver = node.newArchiver(() -> {});
-        archiver.moveWhatIsDue();
+        archiver.archiveDueSegments();
         assertThat(archiver.status().problem()).contains("a corrupt segment cannot be moved");
 
         assertThat(node.healFrom(leader)).isEmpty();
-        archiver.moveWhatIsDue();
+        archiver.archiveDueSegments();
 
         assertThat(archiver.status().problem()).isEmpty();
         assertThat(node.coldPathOf(0)).isPresent();
@@ -556,7 +557,7 @@ final class HealingTest {
                 });
         isDue.set(true);
 
-        archiver.moveWhatIsDue();
+        archiver.archiveDueSegments();
 
         assertThat(archiver.status().problem()).isEmpty();
         assertThat(node.coldPathOf(1)).isPresent();
@@ -568,7 +569,7 @@ final class HealingTest {
         node.zero(0, node.offsetOf(0, "second"), 1);
         node.restart();
 
-        Position end = new IntactEventFinder(node.store.engine().buckets()).intactEndOf(1);
+        Position end = new IntactEventFinder(node.store.engine().buckets()).endOfIntactEntries(1);
 
         assertThat(node.store.engine().reader().watermark(1)).isLessThan(3);
         assertThat(Objects.requireNonNull(end).nextSequence()).isEqualTo(3);
@@ -583,7 +584,7 @@ final class HealingTest {
         node.disk.delete(TestStore.dataFile(1));
         node.start();
 
-        Position end = new IntactEventFinder(node.store.engine().buckets()).intactEndOf(1);
+        Position end = new IntactEventFinder(node.store.engine().buckets()).endOfIntactEntries(1);
 
         assertThat(Objects.requireNonNull(end).nextSequence()).isEqualTo(3);
     }
@@ -681,7 +682,7 @@ final class HealingTest {
         appendThree();
         NewTombstone order =
                 Objects.requireNonNull(
-                        NewTombstone.of(
+                        NewTombstone.createErasure(
                                 leader.store.engine().reader(),
                                 2,
                                 StreamId.of("größe2"),
@@ -692,7 +693,7 @@ final class HealingTest {
                                 /* id= */ null,
                                 /* user= */ null));
         node.bucket()
-                .applyAhead(
+                .applyTombstoneEarly(
                         2,
                         0,
                         TimeUnit.MILLISECONDS.toNanos(node.nowMillis),
@@ -732,11 +733,12 @@ final class HealingTest {
         appendThree();
         node.seal();
         node.bucket()
-                .archive()
+                .archiver()
                 .configure(
-                        () -> node.device.outside(HealingNode.MOUNT), ArchiveGracePeriod.DEFAULT);
-        node.bucket().archive().move(0, () -> false);
-        assertThat(node.bucket().archive().isPending(0)).isTrue();
+                        () -> node.device.openExternalDirectory(HealingNode.MOUNT),
+                        ArchiveGracePeriod.DEFAULT);
+        node.bucket().archiver().startMove(0, () -> false);
+        assertThat(node.bucket().archiver().hasPendingMove(0)).isTrue();
         node.disk.mount(HealingNode.MOUNT, null);
         node.corrupt(0, "second");
 
@@ -828,7 +830,7 @@ final class HealingTest {
                     assertThat(copy.device.faults().isRunning()).as(e.toString()).isFalse();
                 }
                 copy.losePower(random);
-                copy.store.engine().healer().suspect(0, 1);
+                copy.store.engine().healer().scheduleCheck(0, 1);
 
                 assertThat(copy.healFrom(leader)).as("crash point %d", point).isEmpty();
                 copy.assertEquals(leader);
@@ -839,7 +841,7 @@ final class HealingTest {
     private HealingNode startSuspectingCopy() throws IOException {
         HealingNode copy = node.copy();
         copy.start();
-        copy.store.engine().healer().suspect(0, 1);
+        copy.store.engine().healer().scheduleCheck(0, 1);
         return copy;
     }
 }

@@ -14,7 +14,7 @@ class BackgroundTaskTest {
     @Test
     void failedStep_isRetriedWithBackoff() {
         BackgroundTask task = task(List.of());
-        task.request();
+        task.schedule();
         executor.runOne();
 
         assertThat(task.lastError()).contains("injected failure");
@@ -33,7 +33,7 @@ class BackgroundTaskTest {
                         () -> {
                             throw new StackOverflowError("injected failure");
                         });
-        task.request();
+        task.schedule();
         executor.runOne();
 
         assertThat(task.lastError()).contains("injected failure");
@@ -46,7 +46,7 @@ class BackgroundTaskTest {
         List<BackgroundTask> stopped = new ArrayList<>();
         BackgroundTask task = task(stopped);
         stopped.add(task);
-        task.request();
+        task.schedule();
         executor.runOne();
 
         assertThat(task.lastError()).isNull();

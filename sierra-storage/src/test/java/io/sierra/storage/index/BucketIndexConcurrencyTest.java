@@ -49,10 +49,10 @@ class BucketIndexConcurrencyTest {
                 ExecutorService readers = Executors.newFixedThreadPool(READERS)) {
             IndexOptions options =
                     TestIndexOptions.of(
-                            maintenance.sealing(),
-                            maintenance.merging(),
-                            maintenance.rebuilding(),
-                            maintenance.listing(),
+                            maintenance.flushExecutor(),
+                            maintenance.mergeExecutor(),
+                            maintenance.rebuildExecutor(),
+                            maintenance.catalogueExecutor(),
                             FAN_OUT,
                             /* quietMillis= */ 1,
                             /* firstRetryMillis= */ 1,

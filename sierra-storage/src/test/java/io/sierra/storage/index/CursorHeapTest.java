@@ -57,7 +57,7 @@ final class CursorHeapTest {
 
             List<Item> merged = new ArrayList<>();
             while (heap.next()) {
-                merged.add(heap.first().item());
+                merged.add(heap.current().item());
             }
 
             assertThat(merged)

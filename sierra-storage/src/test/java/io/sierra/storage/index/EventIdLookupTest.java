@@ -96,8 +96,8 @@ class EventIdLookupTest {
                 }
                 case 3 -> {
                     background.runAll(100);
-                    index.renew(random.nextInt(segments.size()));
-                    index.renewRuns();
+                    index.reindexAfterCompaction(random.nextInt(segments.size()));
+                    index.scheduleStaleIndexRewrites();
                 }
                 default -> {}
             }
@@ -143,17 +143,17 @@ class EventIdLookupTest {
         IndexCheck check = new IndexCheck(device, BUCKET);
         TemporarySegmentIndex frames =
                 new TemporarySegmentIndex(check, 0, new ScratchDirectory(), Long.MAX_VALUE);
-        segments.getFirst().forEach(frames.withRoom()::accept);
-        assertThat(check.compareSegment(frames, 0)).isEmpty();
+        segments.getFirst().forEach(frames.writableIndex()::accept);
+        assertThat(check.verifySegmentIndex(frames, 0)).isEmpty();
 
         IndexFileId id = new IndexFileId(BUCKET, IndexKind.EVENT, 0, 0);
         new IndexBuilder(device, () -> false)
                 .writeEvents(
                         IndexFileHeader.of(id, 0, EVENTS_EACH, 0)
                                 .withNewestIdTime(EventIdTimestamp.NONE),
-                        frames.withRoom().events().cursor(0));
+                        frames.writableIndex().events().cursor(0));
 
-        assertThat(check.compareSegment(frames, 0))
+        assertThat(check.verifySegmentIndex(frames, 0))
                 .extracting(IndexCheck.Problem::fileOffset)
                 .containsExactly(56L);
     }
@@ -227,7 +227,8 @@ class EventIdLookupTest {
         List<EventId> ids = new ArrayList<>(stored);
         Stream.generate(this::anyId).limit(20).forEach(ids::add);
         IndexPrefetchBatch batch = new IndexPrefetchBatch(ids.size());
-        ids.forEach(id -> batch.addEvent(id.mostSignificantBits(), id.leastSignificantBits()));
+        ids.forEach(
+                id -> batch.addEventLookup(id.mostSignificantBits(), id.leastSignificantBits()));
         index.prefetch(batch);
         for (int n = 0; n < ids.size(); n++) {
             EventId id = ids.get(n);

@@ -51,7 +51,7 @@ final class IndexCheckTest {
     private static List<Problem> problemsOfFirstRun(IndexCheck check) throws IOException {
         List<Problem> problems = new ArrayList<>();
         try (MergedIndexView sources = new MergedIndexView(check)) {
-            var _ = check.open(new SegmentRange(0, 1), sources, problems, _ -> {});
+            var _ = check.openAndVerify(new SegmentRange(0, 1), sources, problems, _ -> {});
         }
         return problems;
     }

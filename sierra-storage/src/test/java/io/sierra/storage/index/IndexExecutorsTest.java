@@ -16,7 +16,7 @@ class IndexExecutorsTest {
         CountDownLatch mayEnd = new CountDownLatch(1);
         AtomicInteger done = new AtomicInteger();
         maintenance
-                .merging()
+                .mergeExecutor()
                 .schedule(
                         () -> {
                             running.countDown();
@@ -24,8 +24,8 @@ class IndexExecutorsTest {
                             done.addAndGet(1);
                         },
                         0);
-        maintenance.merging().schedule(() -> done.addAndGet(10), 0);
-        maintenance.merging().schedule(() -> done.addAndGet(100), 600_000);
+        maintenance.mergeExecutor().schedule(() -> done.addAndGet(10), 0);
+        maintenance.mergeExecutor().schedule(() -> done.addAndGet(100), 600_000);
         running.await();
         Thread closing = Thread.ofPlatform().start(maintenance::close);
         while (closing.getState() != Thread.State.TIMED_WAITING) PollingSupport.pause();
@@ -33,7 +33,7 @@ class IndexExecutorsTest {
         closing.join();
         assertThat(done.get() % 10).isEqualTo(1);
         assertThat(done.get()).isLessThan(100);
-        maintenance.sealing().schedule(() -> done.set(-1), 0);
+        maintenance.flushExecutor().schedule(() -> done.set(-1), 0);
         assertThat(done.get()).isNotEqualTo(-1);
     }
 
@@ -43,14 +43,14 @@ class IndexExecutorsTest {
             CountDownLatch sealed = new CountDownLatch(1);
             CountDownLatch merged = new CountDownLatch(1);
             maintenance
-                    .merging()
+                    .mergeExecutor()
                     .schedule(
                             () -> {
                                 await(sealed);
                                 merged.countDown();
                             },
                             0);
-            maintenance.sealing().schedule(sealed::countDown, 0);
+            maintenance.flushExecutor().schedule(sealed::countDown, 0);
             merged.await();
             assertThat(merged.getCount()).isZero();
         }
@@ -59,7 +59,7 @@ class IndexExecutorsTest {
     @Test
     void executor_reportsAWaitingTaskOnlyOnceThatTaskIsDue() throws InterruptedException {
         try (IndexExecutors maintenance = new IndexExecutors()) {
-            BackgroundExecutor merging = maintenance.merging();
+            BackgroundExecutor merging = maintenance.mergeExecutor();
             CountDownLatch running = new CountDownLatch(1);
             CountDownLatch mayEnd = new CountDownLatch(1);
             merging.schedule(
@@ -70,9 +70,9 @@ class IndexExecutorsTest {
                     0);
             running.await();
             merging.schedule(() -> {}, 600_000);
-            assertThat(merging.isWaitedFor()).isFalse();
+            assertThat(merging.hasWaitingTask()).isFalse();
             merging.schedule(() -> {}, 0);
-            assertThat(merging.isWaitedFor()).isTrue();
+            assertThat(merging.hasWaitingTask()).isTrue();
             mayEnd.countDown();
         }
     }

@@ -175,7 +175,7 @@ final class IndexModel implements SegmentEventSource {
     }
 
     @Override
-    public boolean mayHaveExpired() {
+    public boolean mayHaveExpiredEvents() {
         return hasExpired;
     }
 
@@ -244,8 +244,8 @@ final class IndexModel implements SegmentEventSource {
         assertThat(prefetch.count()).isEqualTo(expected.size());
         for (int n = 0; n < expected.size(); n++) {
             assertEqual(prefetch.location(n), expected.get(n));
-            assertEqual(prefetch.foundNumber(n), expectedNumbers.get(n));
-            assertThat(prefetch.isLookedUp(n)).isTrue();
+            assertEqual(prefetch.foundVersionOrSequence(n), expectedNumbers.get(n));
+            assertThat(prefetch.isLookupDone(n)).isTrue();
         }
         for (StreamKey key : streams.keySet()) {
             int n = prefetch.indexOfStream(key.high(), key.low(), 0);
@@ -256,21 +256,21 @@ final class IndexModel implements SegmentEventSource {
     /** Checks which frames a prefetch of all stream ends needs, given the flushed segment count. */
     void checkStreamEnds(BucketIndex index, int sealedSegments) throws IOException {
         IndexPrefetchBatch ends = new IndexPrefetchBatch(streams.size() + 2);
-        streams.keySet().forEach(key -> ends.addStreamEnd(key.high(), key.low()));
-        ends.addStreamEnd(random.nextLong(), 0);
-        ends.addStream(keys.getFirst().high(), keys.getFirst().low(), Long.MAX_VALUE);
+        streams.keySet().forEach(key -> ends.addLastVersionLookup(key.high(), key.low()));
+        ends.addLastVersionLookup(random.nextLong(), 0);
+        ends.addStreamLookup(keys.getFirst().high(), keys.getFirst().low(), Long.MAX_VALUE);
         index.prefetch(ends);
         int n = 0;
         int sealed = 0;
         for (StreamKey key : streams.keySet()) {
             boolean isSealed = FrameLocation.segmentNumber(ends.location(n)) < sealedSegments;
-            assertEqual(ends.isSealed(n), isSealed);
-            assertEqual(ends.needsFrame(n++), !(isSealed && key.hasDefaultPartitionKey()));
+            assertEqual(ends.isInFlushedIndex(n), isSealed);
+            assertEqual(ends.needsFrameRead(n++), !(isSealed && key.hasDefaultPartitionKey()));
             sealed += isSealed ? 1 : 0;
         }
         assertThat(sealed).isBetween(1, streams.size() - 1);
-        assertThat(ends.needsFrame(n++)).as("of a stream that is not there").isFalse();
-        assertThat(ends.needsFrame(n)).as("of a version").isTrue();
+        assertThat(ends.needsFrameRead(n++)).as("of a stream that is not there").isFalse();
+        assertThat(ends.needsFrameRead(n)).as("of a version").isTrue();
     }
 
     /** Builds a prefetch of every id, stream and partition, plus an unknown id and stream. */
@@ -278,22 +278,22 @@ final class IndexModel implements SegmentEventSource {
         IndexPrefetchBatch prefetch =
                 new IndexPrefetchBatch(ids.size() + streams.size() + 2 * PARTITIONS + 2);
         ids.forEach((id, locations) -> {
-            prefetch.addEvent(id.high, id.low);
+            prefetch.addEventLookup(id.high, id.low);
             expected.add(locations.getFirst());
             expectedNumbers.add(-1L);
         });
         streams.forEach((key, series) -> {
-            prefetch.addStream(key.high(), key.low(), Long.MAX_VALUE);
+            prefetch.addStreamLookup(key.high(), key.low(), Long.MAX_VALUE);
             expected.add(series.location(series.last()));
             expectedNumbers.add(series.last());
         });
         partitions.forEach((id, series) -> {
-            prefetch.addPartition(id, 0);
+            prefetch.addPartitionLookup(id, 0);
             expected.add(series.location(0));
             expectedNumbers.add(0L);
         });
-        prefetch.addEvent(random.nextLong(), 0);
-        prefetch.addStream(random.nextLong(), 0, Long.MAX_VALUE);
+        prefetch.addEventLookup(random.nextLong(), 0);
+        prefetch.addStreamLookup(random.nextLong(), 0, Long.MAX_VALUE);
         expected.addAll(List.of(FrameLocation.NONE, FrameLocation.NONE));
         expectedNumbers.addAll(List.of(-1L, -1L));
         return prefetch;

@@ -60,7 +60,7 @@ final class IndexPageChecksumTest {
         IndexCheck check = new IndexCheck(device, IndexFixture.BUCKET);
         List<IndexCheck.Problem> problems = new ArrayList<>();
         try (MergedIndexView sources = new MergedIndexView(check)) {
-            var _ = check.open(new SegmentRange(0, 1), sources, problems, _ -> {});
+            var _ = check.openAndVerify(new SegmentRange(0, 1), sources, problems, _ -> {});
         }
         return problems;
     }

@@ -55,9 +55,9 @@ class IndexPrefetchTest {
     @Test
     void lookupsBeyondCapacity_areIgnored() {
         IndexPrefetchBatch prefetch = new IndexPrefetchBatch(2);
-        prefetch.addEvent(1, 1);
-        prefetch.addPartition(1, 0);
-        prefetch.addStream(1, 1, 0);
+        prefetch.addEventLookup(1, 1);
+        prefetch.addPartitionLookup(1, 0);
+        prefetch.addStreamLookup(1, 1, 0);
         assertThat(prefetch.count()).isEqualTo(2);
         prefetch.clear();
         assertThat(prefetch.count()).isZero();
@@ -85,9 +85,11 @@ class IndexPrefetchTest {
             IndexPrefetchBatch prefetch =
                     model.prefetchOfEverything(new ArrayList<>(), new ArrayList<>());
             fixture.index.prefetch(prefetch);
-            assertThat(prefetch.places().isEmpty()).as("no range may outlive its mapping").isTrue();
+            assertThat(prefetch.prefetchRanges().isEmpty())
+                    .as("no range may outlive its mapping")
+                    .isTrue();
             for (int n = 0; n < prefetch.count(); n++) {
-                assertThat(prefetch.isLookedUp(n)).isFalse(); // the prefetch was abandoned
+                assertThat(prefetch.isLookupDone(n)).isFalse(); // the prefetch was abandoned
             }
             assertThat(model.replays()).isEqualTo(replays);
             fixture.check();
@@ -127,7 +129,7 @@ class IndexPrefetchTest {
         }
         ranges.add(MemorySegment.ofArray(new byte[0]), 0, 1);
         assertThat(ranges.isEmpty()).isFalse();
-        ranges.touch(); // must not read out of bounds
+        ranges.prefetchAll(); // must not read out of bounds
         assertThat(ranges.isEmpty()).isTrue();
     }
 }

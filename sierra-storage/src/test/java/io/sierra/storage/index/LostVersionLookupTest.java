@@ -61,7 +61,8 @@ class LostVersionLookupTest {
                 FoundEvent found = new FoundEvent();
                 long last = reader.lastVersionUpTo(stream, LOST, found);
                 assertThat(last).isEqualTo(LOST - 1);
-                assertThat(reader.moveToLast(cursor, streamId, stream, last, found)).isEqualTo(-1);
+                assertThat(reader.moveToLastSurvivingEvent(cursor, streamId, stream, last, found))
+                        .isEqualTo(-1);
             }
             assertThat(index.lastStreamVersion(stream.high(), stream.low())).isEqualTo(LOST - 1);
             assertThat(cost.filterProbes()).isBetween(1L, 10L);
@@ -75,7 +76,7 @@ class LostVersionLookupTest {
                         .position((int) FRAME);
         FrameStamp stamp = new FrameStamp(SEGMENT, FRAME, FRAME, LOST);
         new FrameEncoder()
-                .encodeHole(FrameKind.LOST, buffer, stamp, lost, (int) lost.lengthBytes());
+                .encodeGapMarker(FrameKind.LOST, buffer, stamp, lost, (int) lost.lengthBytes());
         device.createDirectories(SEGMENT.directory());
         try (DeviceFile file = device.create(SEGMENT.dataFile())) {
             file.write(buffer.flip(), 0);

@@ -99,7 +99,7 @@ final class MultiPartSegmentIndexTest extends MultiPartSegmentIndexTestBase {
 
         assertThat(CheckFindingRecorder.ofVerify(disk).findings).isNotEmpty();
         start();
-        assertThat(store.engine().bucket(0).damageOf(0))
+        assertThat(store.engine().bucket(0).corruptionOf(0))
                 .contains("shows that this segment existed");
     }
 
@@ -152,13 +152,13 @@ final class MultiPartSegmentIndexTest extends MultiPartSegmentIndexTestBase {
         appendAndSettle(3 * PART_EVENTS + 5);
         List<Long> reported = new ArrayList<>();
         store.engine()
-                .onDamage(
+                .setCorruptionListener(
                         new CorruptionListener() {
                             @Override
                             public void onPartitionFailed(int partitionId) {}
 
                             @Override
-                            public void onDamagedFrame(int bucketId, long frameLocation) {
+                            public void onCorruptFrame(int bucketId, long frameLocation) {
                                 reported.add(frameLocation);
                             }
                         });

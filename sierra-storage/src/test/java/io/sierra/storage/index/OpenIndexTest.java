@@ -100,7 +100,7 @@ class OpenIndexTest {
             assertThat(streams.next()).isTrue();
             assertThat(streams.keyHigh()).isEqualTo(key);
             assertThat(streams.keyLow()).isEqualTo(~key);
-            assertThat(streams.count()).isEqualTo(counts.get(key));
+            assertThat(streams.eventCount()).isEqualTo(counts.get(key));
         }
         assertThat(streams.next()).isFalse();
         assertThat(index.eventCount()).isEqualTo(30_000);
@@ -244,7 +244,7 @@ class OpenIndexTest {
         }
 
         long partition = IndexHash.ofPartition(0);
-        assertThat(index.itemCount()).isEqualTo(2 * gaps);
+        assertThat(index.eventAndGapCount()).isEqualTo(2 * gaps);
         assertThat(index.partitions().lastNumber(partition, 0)).isEqualTo(3L * gaps - 1);
         assertThat(index.partitions().firstNumberFrom(partition, 0, 301)).isEqualTo(302);
         assertThat(index.streams().lastNumberUpTo(1, 2, 301, 0, new FoundEvent())).isEqualTo(300);

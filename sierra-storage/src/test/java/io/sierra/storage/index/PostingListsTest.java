@@ -20,7 +20,7 @@ class PostingListsTest {
     }
 
     @Test
-    void earlierListSnapshot_isUnaffectedByLaterAppends() {
+    void earlierListView_isUnaffectedByLaterAppends() {
         PostingLists postings = new PostingLists();
         int count = 70_000;
         long state = postings.start(-1);

@@ -120,12 +120,12 @@ class RecentStreamFilterTest {
             for (Event event : segment) {
                 assertThat(index.lastStreamVersion(event.streamKeyHigh(), event.streamKeyLow()))
                         .isZero();
-                wanted.addStreamEnd(event.streamKeyHigh(), event.streamKeyLow());
-                wanted.addStreamEnd(keyOf(-2 - event.streamKeyLow()), 0);
+                wanted.addLastVersionLookup(event.streamKeyHigh(), event.streamKeyLow());
+                wanted.addLastVersionLookup(keyOf(-2 - event.streamKeyLow()), 0);
             }
             index.prefetch(wanted);
             for (int n = 0; n < wanted.count(); n++) {
-                assertThat(wanted.foundNumber(n)).isEqualTo(n % 2 == 0 ? 0 : -1);
+                assertThat(wanted.foundVersionOrSequence(n)).isEqualTo(n % 2 == 0 ? 0 : -1);
             }
         }
     }

@@ -35,7 +35,7 @@ class StaleIndexTest {
     private void expire(IndexFixture fixture, int... segments) throws IOException {
         for (int segment : segments) {
             expired.computeIfAbsent(segment, model::expire);
-            fixture.index.renew(segment);
+            fixture.index.reindexAfterCompaction(segment);
         }
     }
 
@@ -63,7 +63,7 @@ class StaleIndexTest {
         try (IndexFixture fixture = IndexFixture.open(disk, model, FAN_OUT)) {
             fixture.addSegments(5, EVENTS);
             expire(fixture, 1, 4);
-            fixture.index.renewRuns();
+            fixture.index.scheduleStaleIndexRewrites();
             fixture.settle();
             assertThat(stale(fixture)).containsExactly(1);
 
@@ -134,7 +134,7 @@ class StaleIndexTest {
                     file.setSize(100);
                 }
             }
-            fixture.index.renewRuns();
+            fixture.index.scheduleStaleIndexRewrites();
             fixture.settle();
 
             assertThat(stale(fixture)).isEmpty();
@@ -159,7 +159,7 @@ class StaleIndexTest {
                 device.faults().crashAfter(operations);
                 expire(fixture, 0, 2, 4);
                 isDurable = true;
-                fixture.index.renewRuns();
+                fixture.index.scheduleStaleIndexRewrites();
                 fixture.merging.runAll(4);
                 var _ = device.list("");
                 isFinished = true;
@@ -171,7 +171,7 @@ class StaleIndexTest {
             try (IndexFixture fixture = IndexFixture.open(after, model, FAN_OUT)) {
                 model.checkLive(fixture.index);
                 if (!isDurable) expire(fixture, 0, 2, 4); // the tombstone is still pending
-                fixture.index.renewRuns();
+                fixture.index.scheduleStaleIndexRewrites();
                 fixture.settle();
 
                 assertThat(stale(fixture)).isEmpty();
@@ -191,11 +191,11 @@ class StaleIndexTest {
         try (ScratchDirectory scratch = new ScratchDirectory();
                 TemporarySegmentIndex frames =
                         new TemporarySegmentIndex(check, 0, scratch, Long.MAX_VALUE)) {
-            model.segment(0).forEach(frames.withRoom()::accept);
-            assertThat(check.compareStale(frames)).isEmpty();
+            model.segment(0).forEach(frames.writableIndex()::accept);
+            assertThat(check.verifyStaleIndex(frames)).isEmpty();
 
-            frames.withRoom().streams().add(1, 2, 57, false, 8, true);
-            assertThat(check.compareStale(frames))
+            frames.writableIndex().streams().add(1, 2, 57, false, 8, true);
+            assertThat(check.verifyStaleIndex(frames))
                     .singleElement()
                     .asString()
                     .contains("stream.sidx", "lacks entries");

@@ -24,7 +24,7 @@ final class TemporaryIndexSetTest {
                 new TemporarySegmentIndex(
                         check, 2 * version, new ScratchDirectory(), Long.MAX_VALUE);
         long id = 1L + version % (SEGMENTS - 1);
-        index.withRoom()
+        index.writableIndex()
                 .accept(new IndexInputSink.Event(0, version, 7, 7, version, true, id, id, OFFSET));
         return index;
     }
@@ -54,7 +54,7 @@ final class TemporaryIndexSetTest {
                 }
             }
             sources.forEachStream(piece -> locations.add(piece.location(0)), _ -> {});
-            sources.forEachEqualId(
+            sources.forEachIdHashCollision(
                     (first, later) -> duplicates.addAll(List.of(first, later)), _ -> {});
         }
 

@@ -62,11 +62,11 @@ abstract class AbstractDeviceContractTest {
                 file.setSize(length);
             }
 
-            device.discard("a");
+            device.deleteInBackground("a");
 
             assertThat(device.exists("a")).isFalse();
         }
-        device.discard("a");
+        device.deleteInBackground("a");
     }
 
     @Test
@@ -259,13 +259,13 @@ abstract class AbstractDeviceContractTest {
                 DeviceFile replaced = device.create("b")) {
             device.rename("a", "c");
             try (DeviceFile renamed = device.open("c")) {
-                assertThat(renamed.isInPlace()).isTrue();
+                assertThat(renamed.isStillAtPath()).isTrue();
             }
-            assertThat(deleted.isInPlace()).isFalse();
-            assertThat(replaced.isInPlace()).isTrue();
+            assertThat(deleted.isStillAtPath()).isFalse();
+            assertThat(replaced.isStillAtPath()).isTrue();
             device.delete("b");
             device.create("b").close();
-            assertThat(replaced.isInPlace()).isFalse();
+            assertThat(replaced.isStillAtPath()).isFalse();
         }
     }
 

@@ -124,7 +124,7 @@ class DirectoryLockTest {
             Files.copy(directory.resolve("LOCK"), copy.resolve("LOCK"));
             assertThat(lockInOtherProcess()).endsWith("is in use by process " + OWN_PID);
             assertThat(lockInOtherProcess(copy)).as("the copy is free").isEqualTo("locked");
-            device.requireLock();
+            device.requireLockHeld();
         }
         assertThat(lockInOtherProcess()).isEqualTo("locked");
     }
@@ -145,14 +145,14 @@ class DirectoryLockTest {
     @Test
     void requireLock_throwsIfAnOlderVersionWithTheSamePidTookTheLock() throws IOException {
         try (Device device = FileDevice.open(directory)) {
-            device.requireLock();
+            device.requireLockHeld();
             device.lock();
-            device.requireLock();
+            device.requireLockHeld();
             try (DeviceFile file = device.open("LOCK")) {
                 file.write(AsciiFileHelper.of("%-19s\n".formatted(OWN_PID)), 0);
             }
             assertThatIOException()
-                    .isThrownBy(device::requireLock)
+                    .isThrownBy(device::requireLockHeld)
                     .withMessageStartingWith(
                             "another process has locked " + directory.toRealPath());
         }
@@ -163,7 +163,7 @@ class DirectoryLockTest {
         try (Device device = FileDevice.open(directory)) {
             Thread.currentThread().interrupt();
             device.lock();
-            device.requireLock();
+            device.requireLockHeld();
             assertThat(Thread.interrupted()).isTrue();
             assertThat(lockInOtherProcess()).endsWith("is in use by process " + OWN_PID);
             Thread.currentThread().interrupt();

@@ -149,7 +149,7 @@ public final class DiskFaultInjector {
         badSectors.add(new BadSectors(path, start, end, /* isTransient= */ false));
     }
 
-    /** Like {@link #makeUnreadable}, until a reader calls {@link DeviceFile#awaitEndOfErrors}. */
+    /** Like {@link #makeUnreadable}, until a reader calls {@link DeviceFile#backOffBeforeRetry}. */
     public synchronized void makeUnreadableForAWhile(String path, long start, long end) {
         badSectors.add(new BadSectors(path, start, end, /* isTransient= */ true));
     }

@@ -107,14 +107,14 @@ public final class FaultyDevice implements Device {
     }
 
     @Override
-    public long versionOf(String path) throws IOException {
+    public long modificationStampOf(String path) throws IOException {
         faults.before(Operation.EXISTS, path);
-        return device.versionOf(path);
+        return device.modificationStampOf(path);
     }
 
     @Override
-    public String identityOf(String directory) throws IOException {
-        return device.identityOf(directory);
+    public String directoryIdentityOf(String directory) throws IOException {
+        return device.directoryIdentityOf(directory);
     }
 
     @Override
@@ -131,9 +131,9 @@ public final class FaultyDevice implements Device {
 
     /** Opens an outside directory, which shares this device's injected faults. */
     @Override
-    public Device outside(String directory) throws IOException {
+    public Device openExternalDirectory(String directory) throws IOException {
         faults.requireRunning();
-        return new FaultyDevice(device.outside(directory), faults);
+        return new FaultyDevice(device.openExternalDirectory(directory), faults);
     }
 
     @Override

@@ -31,7 +31,7 @@ final class FaultyFile implements DeviceFile {
     }
 
     @Override
-    public int blockBytes() {
+    public int alignmentBytes() {
         return blockBytes;
     }
 
@@ -85,7 +85,7 @@ final class FaultyFile implements DeviceFile {
     }
 
     @Override
-    public void awaitEndOfErrors() {
+    public void backOffBeforeRetry() {
         faults.endTransientErrors();
     }
 
@@ -102,8 +102,8 @@ final class FaultyFile implements DeviceFile {
     }
 
     @Override
-    public boolean isInPlace() {
-        return file.isInPlace();
+    public boolean isStillAtPath() {
+        return file.isStillAtPath();
     }
 
     @Override
@@ -121,8 +121,8 @@ final class FaultyFile implements DeviceFile {
     }
 
     @Override
-    public @Nullable ExtentTable piecesIn(MemorySegment mapped) {
-        return mapped.scope().isAlive() ? file.piecesIn(mapped) : null;
+    public @Nullable ExtentTable extentTableOf(MemorySegment mapped) {
+        return mapped.scope().isAlive() ? file.extentTableOf(mapped) : null;
     }
 
     /** Returns a closed memory segment, so that every access throws. */
@@ -138,8 +138,8 @@ final class FaultyFile implements DeviceFile {
     }
 
     @Override
-    public @Nullable CompressedSegment compression() {
-        return file.compression();
+    public @Nullable CompressedSegment compressedSegment() {
+        return file.compressedSegment();
     }
 
     @Override
@@ -148,7 +148,7 @@ final class FaultyFile implements DeviceFile {
     }
 
     @Override
-    public DeviceFile stored() {
-        return new FaultyFile(path, file.stored(), faults, blockBytes);
+    public DeviceFile physicalFile() {
+        return new FaultyFile(path, file.physicalFile(), faults, blockBytes);
     }
 }

@@ -93,7 +93,7 @@ final class FileAccessTest {
             Path buckets = FileAccess.createDirectory(zip.getPath("/buckets"));
 
             FileAccess.newOutputStream(buckets.resolve("file")).close();
-            FileAccess.restrictContents(zip.getPath("/"));
+            FileAccess.restrictAccessToContents(zip.getPath("/"));
 
             assertThat(Files.exists(buckets.resolve("file"))).isTrue();
         }

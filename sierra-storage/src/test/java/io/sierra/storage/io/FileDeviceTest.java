@@ -32,8 +32,8 @@ class FileDeviceTest extends AbstractDeviceContractTest {
         try (Device device = FileDevice.open(directory, _ -> Device.MAX_BLOCK_BYTES)) {
             device.createUncached("a").close();
             try (DeviceFile file = device.openUncachedForReading("a")) {
-                assumeThat(file.blockBytes()).as("not every file system can").isGreaterThan(1);
-                assertThat(file.blockBytes()).isEqualTo(Device.MAX_BLOCK_BYTES);
+                assumeThat(file.alignmentBytes()).as("not every file system can").isGreaterThan(1);
+                assertThat(file.alignmentBytes()).isEqualTo(Device.MAX_BLOCK_BYTES);
             }
         }
     }
@@ -43,11 +43,11 @@ class FileDeviceTest extends AbstractDeviceContractTest {
     void directIo_hugeBlockSize_fallsBackToBufferedIo() throws IOException {
         try (Device device = FileDevice.open(directory, _ -> 2 * Device.MAX_BLOCK_BYTES)) {
             try (DeviceFile file = device.createUncached("a")) {
-                assertThat(file.blockBytes()).isEqualTo(1);
+                assertThat(file.alignmentBytes()).isEqualTo(1);
                 file.write(AsciiFileHelper.of("hello"), 3);
             }
             try (DeviceFile file = device.openUncachedForReading("a")) {
-                assertThat(file.blockBytes()).isEqualTo(1);
+                assertThat(file.alignmentBytes()).isEqualTo(1);
                 assertThat(AsciiFileHelper.read(file, 3, 5)).isEqualTo("hello");
             }
         }
@@ -59,7 +59,7 @@ class FileDeviceTest extends AbstractDeviceContractTest {
         Files.writeString(directory.resolve("a"), "hello");
         try (Device device = FileDevice.open(directory, _ -> 0);
                 DeviceFile file = device.openUncachedForReading("a")) {
-            assertThat(file.blockBytes()).isEqualTo(1);
+            assertThat(file.alignmentBytes()).isEqualTo(1);
             assertThat(AsciiFileHelper.read(file, 0, 5)).isEqualTo("hello");
         }
     }

@@ -28,10 +28,10 @@ final class FileWindowTest {
     void unreadableBlock_isReportedAndFilledWithNonZeroMarker() throws IOException {
         device.faults().makeUnreadable(PATH, BLOCK, BLOCK + 1);
         try (FileWindow window = new FileWindow(device.openForReading(PATH))) {
-            assertThat(window.cover(0, 4 * BLOCK)).isTrue();
-            assertThat(window.problemIn(BLOCK, 2 * BLOCK)).contains("cannot read at");
-            assertThat(window.problemIn(0, BLOCK)).isNull();
-            assertThat(window.problemIn(2 * BLOCK, 4 * BLOCK)).isNull();
+            assertThat(window.tryLoad(0, 4 * BLOCK)).isTrue();
+            assertThat(window.readErrorIn(BLOCK, 2 * BLOCK)).contains("cannot read at");
+            assertThat(window.readErrorIn(0, BLOCK)).isNull();
+            assertThat(window.readErrorIn(2 * BLOCK, 4 * BLOCK)).isNull();
             assertThat(byteAt(window, BLOCK)).isNotIn((byte) 0, (byte) 1);
             assertThat(byteAt(window, 2 * BLOCK)).isEqualTo((byte) 1);
         }
@@ -43,12 +43,12 @@ final class FileWindowTest {
         device.faults().setBlockBytes(large);
         device.faults().makeUnreadable(PATH, BLOCK, BLOCK + 1);
         try (FileWindow window = new FileWindow(device.openUncachedForReading(PATH))) {
-            assertThat(window.cover(3 * BLOCK + 8, 8)).isTrue();
-            assertThat(window.start()).isEqualTo(large);
-            assertThat(window.problemIn(large, 2L * large)).isNull();
-            assertThat(window.cover(8, 2 * large - 8)).isTrue();
-            assertThat(window.problemIn(0, large)).contains("Input/output error");
-            assertThat(window.problemIn(large, 2L * large)).isNull();
+            assertThat(window.tryLoad(3 * BLOCK + 8, 8)).isTrue();
+            assertThat(window.startOffset()).isEqualTo(large);
+            assertThat(window.readErrorIn(large, 2L * large)).isNull();
+            assertThat(window.tryLoad(8, 2 * large - 8)).isTrue();
+            assertThat(window.readErrorIn(0, large)).contains("Input/output error");
+            assertThat(window.readErrorIn(large, 2L * large)).isNull();
             assertThat(byteAt(window, large)).isEqualTo((byte) 1);
         }
     }
@@ -58,14 +58,14 @@ final class FileWindowTest {
     void transientReadError_isRetriedAndNotReported() throws IOException {
         device.faults().makeUnreadableForAWhile(PATH, BLOCK, 3 * BLOCK);
         try (FileWindow window = new FileWindow(device.openForReading(PATH))) {
-            assertThat(window.cover(0, 4 * BLOCK)).isTrue();
+            assertThat(window.tryLoad(0, 4 * BLOCK)).isTrue();
             assertThat(device.faults().hits()).isPositive();
-            assertThat(window.problemIn(0, 4 * BLOCK)).isNull();
+            assertThat(window.readErrorIn(0, 4 * BLOCK)).isNull();
             assertThat(byteAt(window, BLOCK)).isEqualTo((byte) 1);
         }
     }
 
     private static byte byteAt(FileWindow window, long fileOffset) {
-        return window.bytes().get(ValueLayout.JAVA_BYTE, fileOffset - window.start());
+        return window.bytes().get(ValueLayout.JAVA_BYTE, fileOffset - window.startOffset());
     }
 }

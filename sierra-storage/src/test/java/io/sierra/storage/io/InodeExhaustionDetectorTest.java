@@ -23,7 +23,7 @@ final class InodeExhaustionDetectorTest {
                 new FileSystemException(directory + "/file", null, "No space left on device");
 
         assertThatThrownBy(() ->
-                        InodeExhaustionDetector.explaining(() -> {
+                        InodeExhaustionDetector.runWithDiagnosis(() -> {
                             throw full;
                         }))
                 .isSameAs(full);
@@ -42,12 +42,12 @@ final class InodeExhaustionDetectorTest {
             Path file = Path.of("/proc/" + holder.pid() + "/root" + directory, "file");
 
             IOException failure =
-                    catchIOException(
-                            () -> InodeExhaustionDetector.explaining(() -> Files.createFile(file)));
+                    catchIOException(() ->
+                            InodeExhaustionDetector.runWithDiagnosis(() -> Files.createFile(file)));
 
             assertThat(failure)
                     .hasMessageContaining("run out of inodes")
-                    .matches(InodeExhaustionDetector::isCauseOf);
+                    .matches(InodeExhaustionDetector::isInodeExhaustion);
         } finally {
             holder.destroy();
         }

@@ -68,7 +68,7 @@ public final class MemoryDevice implements Device {
         return new MemoryDevice(names.crash(policy));
     }
 
-    /** Mounts a disk at a directory for {@link #outside}; a null disk unmounts it. */
+    /** Mounts a disk at a directory for {@link #openExternalDirectory}; a null disk unmounts it. */
     public void mount(String directory, @Nullable Device disk) {
         mounts.compute(directory, (_, _) -> disk);
     }
@@ -98,13 +98,13 @@ public final class MemoryDevice implements Device {
 
     /** A file keeps its version through a crash only if the file was synced. */
     @Override
-    public synchronized long versionOf(String path) throws IOException {
+    public synchronized long modificationStampOf(String path) throws IOException {
         Optional<String> target = linkTarget(path);
         return target.isPresent() ? target.get().hashCode() : names.file(path).version();
     }
 
     @Override
-    public String identityOf(String directory) {
+    public String directoryIdentityOf(String directory) {
         return identity;
     }
 
@@ -136,9 +136,9 @@ public final class MemoryDevice implements Device {
             file.flip(fileOffset, mask);
             return true;
         }
-        int piece = pieces.pieceAt(fileOffset);
-        long place = pieces.placeOf(piece) + fileOffset - pieces.startOf(piece);
-        boolean isHere = place < pieces.endOf(piece);
+        int piece = pieces.extentIndexAt(fileOffset);
+        long place = pieces.physicalStartOf(piece) + fileOffset - pieces.logicalStartOf(piece);
+        boolean isHere = place < pieces.physicalEndOf(piece);
         file.flip(isHere ? place : fileOffset % ExtentTable.HEAD_BYTES, mask);
         return isHere;
     }
@@ -177,7 +177,8 @@ public final class MemoryDevice implements Device {
             return openOwnForReading(path);
         }
         try {
-            return outside(DevicePath.parent(target)).openForReading(DevicePath.name(target));
+            return openExternalDirectory(DevicePath.parent(target))
+                    .openForReading(DevicePath.name(target));
         } catch (NoSuchFileException | StorageUnavailableException e) {
             throw StorageUnavailableException.ofLink(describe(path), target, e);
         }
@@ -198,7 +199,7 @@ public final class MemoryDevice implements Device {
     }
 
     @Override
-    public Device outside(String directory) throws IOException {
+    public Device openExternalDirectory(String directory) throws IOException {
         requirePower();
         for (Map.Entry<String, Device> mount : mounts.entrySet()) {
             if ((directory + "/").startsWith(mount.getKey() + "/")) {
@@ -215,7 +216,7 @@ public final class MemoryDevice implements Device {
 
     private synchronized DeviceFile openOwnForReading(String path) throws IOException {
         requirePower();
-        return PackedSegmentFile.of(
+        return PackedSegmentFile.wrapIfPacked(
                 new MemoryFile(this, describe(path), names.file(DevicePath.check(path)), false),
                 path);
     }

@@ -80,7 +80,7 @@ public final class MemoryFile implements DeviceFile {
     }
 
     @Override
-    public boolean isInPlace() {
+    public boolean isStillAtPath() {
         return device.refersTo(name, image);
     }
 

@@ -17,7 +17,7 @@ final class PackedSegmentFileTest {
     private final DiskFaultInjector faults = new DiskFaultInjector();
 
     private DeviceFile open() throws IOException {
-        return PackedSegmentFile.of(new FaultyFile(PATH, disk.open(PATH), faults), PATH);
+        return PackedSegmentFile.wrapIfPacked(new FaultyFile(PATH, disk.open(PATH), faults), PATH);
     }
 
     private void writePacked() throws IOException {

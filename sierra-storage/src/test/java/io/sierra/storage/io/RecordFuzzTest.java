@@ -43,7 +43,7 @@ final class RecordFuzzTest {
         ZstdDictionary zstd = ZstdDictionary.load(DICTIONARY);
         CompressedFrameDecoder decoder =
                 new CompressedFrameDecoder(SEGMENT.checksumSeed(), 1_000, zstd::decompress);
-        ByteBuffer record = CompressedLayout.buffer(CompressedLayout.MAX_RECORD_BYTES);
+        ByteBuffer record = CompressedLayout.allocateBuffer(CompressedLayout.MAX_RECORD_BYTES);
         try (CompressedFrameEncoder encoder = new CompressedFrameEncoder(1_000, DICTIONARY)) {
             for (long seed : RandomTestSeeds.from(0, 500).toArray()) {
                 RandomGenerator random = new SplittableRandom(seed);
@@ -92,10 +92,10 @@ final class RecordFuzzTest {
                 };
         DeviceFile stored = new MemoryDevice().create("file");
         CompressedSegmentWriter writer = new CompressedSegmentWriter(SEGMENT.checksumSeed());
-        writer.survey(contents);
+        writer.sampleContents(contents);
         assertThat(writer.write(contents, stored::write)).isEqualTo(stored.size());
 
-        try (DeviceFile file = PackedSegmentFile.of(stored)) {
+        try (DeviceFile file = PackedSegmentFile.wrapIfPacked(stored)) {
             List<Long> offsets = new ArrayList<>(frames.keySet());
             Collections.shuffle(offsets, random);
             for (long offset : offsets) {
@@ -150,7 +150,7 @@ final class RecordFuzzTest {
                             ? new EventId(number(random), number(random))
                             : EventId.generate(random.nextLong(1L << 48), key.hash(), random);
         }
-        ByteBuffer frame = CompressedLayout.buffer(4_096);
+        ByteBuffer frame = CompressedLayout.allocateBuffer(4_096);
         var _ =
                 new FrameEncoder()
                         .encodeEvents(

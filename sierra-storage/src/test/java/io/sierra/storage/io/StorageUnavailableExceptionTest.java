@@ -18,13 +18,13 @@ final class StorageUnavailableExceptionTest {
         Files.createSymbolicLink(home.resolve("link"), loop.resolve("file"));
         FileDevice device = FileDevice.open(home);
 
-        assertThatThrownBy(() -> device.outside(loop.toString()))
+        assertThatThrownBy(() -> device.openExternalDirectory(loop.toString()))
                 .isInstanceOf(StorageUnavailableException.class)
                 .hasMessageContaining("symbolic link");
         assertThatThrownBy(() -> device.openForReading("link"))
                 .isInstanceOf(StorageUnavailableException.class)
                 .hasMessageContaining("symbolic link");
-        assertThatThrownBy(() -> device.outside(home.resolve("missing").toString()))
+        assertThatThrownBy(() -> device.openExternalDirectory(home.resolve("missing").toString()))
                 .hasMessageEndingWith("missing cannot be reached: is it mounted?");
     }
 

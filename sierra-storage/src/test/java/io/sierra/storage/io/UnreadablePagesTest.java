@@ -124,11 +124,11 @@ final class UnreadablePagesTest {
         private boolean endsWithEvents() throws IOException {
             MemorySegment bytes = MemorySegment.ofArray(Files.readAllBytes(file));
             SegmentId segment =
-                    new SegmentId(0, 0, SegmentId.saltOf(store.engine().meta().storeId()));
+                    new SegmentId(0, 0, SegmentId.saltOf(store.engine().metadata().storeId()));
             FrameReader frame = new FrameReader(segment, file.toString(), bytes);
             boolean hasEvents = true;
             long offset = SegmentHeader.LENGTH_BYTES;
-            while (frame.look(offset) == FrameReader.Verdict.VALID) {
+            while (frame.validateAt(offset) == FrameReader.Verdict.VALID) {
                 hasEvents = frame.kind().hasEvents();
                 offset = frame.nextFileOffset();
             }
@@ -170,15 +170,15 @@ final class UnreadablePagesTest {
 
         /** Reads an event through every read path that a server uses. */
         private void read(int n) throws IOException {
-            BatchReadPrefetcher ahead = store.engine().reader().readAhead();
-            ahead.get(id(n));
+            BatchReadPrefetcher ahead = store.engine().reader().newPrefetcher();
+            ahead.addEventLookup(id(n));
             ahead.fetch();
             int[] bytes = new int[1];
             store.engine()
                     .reader()
                     .get(
                             id(n),
-                            ahead.hint(0),
+                            ahead.lookupResult(0),
                             event -> {
                                 bytes[0] += event.payloadLengthBytes();
                                 return true;

@@ -34,14 +34,14 @@ final class LogWalkTest {
                     List.of(0, 1),
                     new LogWalk.Listener() {
                         @Override
-                        public boolean stopsAtLosses() {
+                        public boolean shouldStopAtFirstLoss() {
                             return true;
                         }
                     });
 
     @BeforeEach
     void followTheFirst() {
-        walk.follow(entry(1, TERM, 0, 0));
+        walk.replayFrame(entry(1, TERM, 0, 0));
         assertThat(digest()).isNotZero();
     }
 
@@ -51,10 +51,10 @@ final class LogWalkTest {
 
     @Test
     void entryThatContinuesTheLog_isApplied() {
-        walk.follow(entry(2, TERM, 1, digest()));
+        walk.replayFrame(entry(2, TERM, 1, digest()));
 
         assertThat(walk.positionOf(0).nextSequence()).isEqualTo(2);
-        assertThat(walk.isWhole(0)).isTrue();
+        assertThat(walk.isIntact(0)).isTrue();
     }
 
     @ParameterizedTest(name = "{0}")
@@ -68,27 +68,27 @@ final class LogWalkTest {
     })
     void entryThatDoesNotContinueTheLog_isReportedAsDataLoss(
             String what, long logIndex, long term, long firstSequence, int chainOff) {
-        walk.follow(entry(logIndex, term, firstSequence, digest() + chainOff));
+        walk.replayFrame(entry(logIndex, term, firstSequence, digest() + chainOff));
 
-        assertThat(walk.lossOf(0))
+        assertThat(walk.lossReasonOf(0))
                 .startsWith("the-file at offset 64: " + what + " of partition 0 should be ");
         assertThat(walk.positionOf(0).nextSequence()).isEqualTo(1);
     }
 
     @Test
     void corruptHeader_marksPartitionsWithoutLaterEntriesAsSuspect() {
-        CorruptRange damage = new CorruptRange(0, 1_024, 2_048, "bad", null);
-        walk.noteDamage(damage);
-        walk.follow(entry(2, TERM, 1, digest()));
+        CorruptRange corruption = new CorruptRange(0, 1_024, 2_048, "bad", null);
+        walk.recordCorruption(corruption);
+        walk.replayFrame(entry(2, TERM, 1, digest()));
 
-        assertThat(walk.isWhole(0)).isTrue();
-        assertThat(walk.doubtsOf(1)).containsExactly(damage);
-        assertThat(walk.lossOf(1)).isNull();
+        assertThat(walk.isIntact(0)).isTrue();
+        assertThat(walk.suspectRangesOf(1)).containsExactly(corruption);
+        assertThat(walk.lossReasonOf(1)).isNull();
     }
 
     @Test
     void corruptBodyWithReadableHeader_affectsOnlyItsPartition() {
-        walk.noteDamage(
+        walk.recordCorruption(
                 new CorruptRange(
                         0,
                         1_024,
@@ -96,8 +96,8 @@ final class LogWalkTest {
                         "bad",
                         new CorruptRange.Header(FrameKind.EVENTS, 1, 1, 0, 1)));
 
-        assertThat(walk.isWhole(0)).isTrue();
-        assertThat(walk.lossOf(1)).isEqualTo("bad");
+        assertThat(walk.isIntact(0)).isTrue();
+        assertThat(walk.lossReasonOf(1)).isEqualTo("bad");
     }
 
     /** Returns a frame with one event. */
@@ -133,7 +133,7 @@ final class LogWalkTest {
                         new long[] {firstSequence},
                         new long[] {5});
         FrameReader frame = new FrameReader(SEGMENT, "the-file", MemorySegment.ofArray(file));
-        assertThat(frame.look(START)).isEqualTo(FrameReader.Verdict.VALID);
+        assertThat(frame.validateAt(START)).isEqualTo(FrameReader.Verdict.VALID);
         return frame;
     }
 }

@@ -17,11 +17,11 @@ final class PartitionLogTest {
                 log.lastLogIndex() + 1,
                 term,
                 log.nextSequence(),
-                log.digest(),
+                log.lastDigest(),
                 0,
                 64,
                 100,
-                UncommittedEntry.roomForEvents(1),
+                UncommittedEntry.allocateEventArray(1),
                 /* erasure= */ null);
     }
 
@@ -36,35 +36,35 @@ final class PartitionLogTest {
         UncommittedEntry kept = append(1, 11);
         append(1, 12);
         append(1, 13);
-        log.dropFrom(2);
+        log.truncateFrom(2);
         assertThat(log.lastLogIndex()).isEqualTo(1);
         assertThat(log.nextSequence()).isEqualTo(1);
-        assertThat(log.digest()).isEqualTo(11);
+        assertThat(log.lastDigest()).isEqualTo(11);
 
         UncommittedEntry newer = append(2, 22);
-        log.confirmUpTo(2, confirmed::add);
+        log.commitUpTo(2, confirmed::add);
         assertThat(confirmed).containsExactly(kept, newer);
-        assertThat(log.watermark().end()).isEqualTo(2);
+        assertThat(log.watermark().endSequence()).isEqualTo(2);
     }
 
     @Test
     void dropFrom_wholeSuffix_revertsToTheLastCommittedEntry() {
         append(1, 11);
-        log.confirmUpTo(1, confirmed::add);
+        log.commitUpTo(1, confirmed::add);
         append(3, 12);
-        log.dropFrom(2);
-        assertThat(log.confirmedPosition().lastTerm()).isEqualTo(1);
+        log.truncateFrom(2);
+        assertThat(log.committedPosition().lastTerm()).isEqualTo(1);
         assertThat(log.lastLogIndex()).isEqualTo(1);
-        assertThat(log.digest()).isEqualTo(11);
-        assertThat(log.watermark().end()).isEqualTo(1);
+        assertThat(log.lastDigest()).isEqualTo(11);
+        assertThat(log.watermark().endSequence()).isEqualTo(1);
     }
 
     @Test
     void dropFrom_committedIndex_throws() {
         append(1, 11);
-        log.confirmUpTo(1, confirmed::add);
+        log.commitUpTo(1, confirmed::add);
         append(1, 12);
-        assertThatIllegalStateException().isThrownBy(() -> log.dropFrom(1));
+        assertThatIllegalStateException().isThrownBy(() -> log.truncateFrom(1));
         assertThat(log.lastLogIndex()).isEqualTo(2);
     }
 
@@ -72,9 +72,9 @@ final class PartitionLogTest {
     void partialCommit_leavesLaterEntriesInvisible() {
         append(1, 11);
         append(1, 12);
-        log.confirmUpTo(1, confirmed::add);
+        log.commitUpTo(1, confirmed::add);
         assertThat(confirmed).hasSize(1);
-        assertThat(log.watermark().end()).isEqualTo(1);
+        assertThat(log.watermark().endSequence()).isEqualTo(1);
         assertThat(log.nextSequence()).isEqualTo(2);
     }
 }

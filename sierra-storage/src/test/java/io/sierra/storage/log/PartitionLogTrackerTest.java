@@ -54,7 +54,7 @@ final class PartitionLogTrackerTest {
                         new long[events],
                         new long[events]);
         FrameReader frame = new FrameReader(SEGMENT, "the-file", MemorySegment.ofArray(file));
-        assertThat(frame.look(START)).isEqualTo(FrameReader.Verdict.VALID);
+        assertThat(frame.validateAt(START)).isEqualTo(FrameReader.Verdict.VALID);
         return frame;
     }
 
@@ -70,31 +70,31 @@ final class PartitionLogTrackerTest {
 
     private void append(long term, int events) {
         FrameReader next =
-                entry(log.lastLogIndex() + 1, term, events, log.nextSequence(), log.digest());
-        assertThat(log.misfitOf(next)).isNull();
-        log.take(PartitionLogTracker.Place.of(next), next.digest());
+                entry(log.lastLogIndex() + 1, term, events, log.nextSequence(), log.lastDigest());
+        assertThat(log.mismatchReason(next)).isNull();
+        log.append(PartitionLogTracker.Place.of(next), next.digest());
     }
 
-    private void noteConfirmed(PartitionLogTracker.Place entry) {
+    private void noteCommitted(PartitionLogTracker.Place entry) {
         confirmed.add(entry.logIndex());
     }
 
     @Test
     void entryWithALowerTermThanItsPredecessor_isRejected() {
         append(5, 1);
-        assertThat(log.misfitOf(entry(2, 4, 1, 1, log.digest())))
+        assertThat(log.mismatchReason(entry(2, 4, 1, 1, log.lastDigest())))
                 .isEqualTo("term of partition 0 should be 5 but is 4");
     }
 
     @Test
     void entryWithALowerTerm_replacesTheUncommittedSuffix() {
         append(1, 1);
-        int afterFirst = log.digest();
+        int afterFirst = log.lastDigest();
         append(5, 1);
         append(5, 1);
         FrameReader right = entry(2, 4, 1, 1, afterFirst);
-        assertThat(log.misfitOf(right)).isNull();
-        log.take(PartitionLogTracker.Place.of(right), right.digest());
+        assertThat(log.mismatchReason(right)).isNull();
+        log.append(PartitionLogTracker.Place.of(right), right.digest());
         assertThat(log.lastLogIndex()).isEqualTo(2);
         assertThat(log.lastTerm()).isEqualTo(4);
         assertThat(log.nextSequence()).isEqualTo(2);
@@ -104,51 +104,51 @@ final class PartitionLogTrackerTest {
     void entryAtACommittedIndex_isRejected() {
         append(1, 1);
         append(1, 1);
-        log.confirmUpTo(1, this::noteConfirmed);
-        assertThat(log.misfitOf(entry(1, 9, 1, 0, 0)))
+        log.commitUpTo(1, this::noteCommitted);
+        assertThat(log.mismatchReason(entry(1, 9, 1, 0, 0)))
                 .isEqualTo("log index of partition 0 should be 3 but is 1");
-        assertThatIllegalStateException().isThrownBy(() -> log.dropFrom(1));
+        assertThatIllegalStateException().isThrownBy(() -> log.truncateFrom(1));
     }
 
     @Test
     void replacementThatDoesNotContinueItsPredecessor_isRejected() {
         append(2, 1);
-        int afterFirst = log.digest();
+        int afterFirst = log.lastDigest();
         append(3, 1);
-        assertThat(log.misfitOf(entry(2, 3, 1, 1, afterFirst + 1))).startsWith("log index ");
-        assertThat(log.misfitOf(entry(2, 1, 1, 1, afterFirst))).startsWith("log index ");
-        assertThat(log.misfitOf(entry(2, 2, 1, 1, afterFirst))).isNull();
+        assertThat(log.mismatchReason(entry(2, 3, 1, 1, afterFirst + 1))).startsWith("log index ");
+        assertThat(log.mismatchReason(entry(2, 1, 1, 1, afterFirst))).startsWith("log index ");
+        assertThat(log.mismatchReason(entry(2, 2, 1, 1, afterFirst))).isNull();
     }
 
     @Test
     void entryWithoutEvents_commitsOnlyWithALaterEntry() {
         append(1, 1);
         append(2, 0);
-        log.confirmBelow(1, this::noteConfirmed);
+        log.commitBelowSequence(1, this::noteCommitted);
         assertThat(confirmed).containsExactly(1L);
-        assertThat(log.confirmedIndex()).isEqualTo(1);
+        assertThat(log.committedIndex()).isEqualTo(1);
 
         append(2, 2);
-        log.confirmBelow(2, this::noteConfirmed);
+        log.commitBelowSequence(2, this::noteCommitted);
         assertThat(confirmed).containsExactly(1L);
-        log.confirmBelow(3, this::noteConfirmed);
+        log.commitBelowSequence(3, this::noteCommitted);
         assertThat(confirmed).containsExactly(1L, 2L, 3L);
     }
 
     @Test
     void checkpointAtAnUncommittedEntry_isAccepted() {
         append(1, 1);
-        int afterFirst = log.digest();
+        int afterFirst = log.lastDigest();
         append(1, 1);
         append(1, 1);
         Position first = new Position(0, afterFirst, 1, 1, 1, 1, false);
-        assertThat(log.misfitOf(first)).isNull();
-        assertThat(log.misfitOf(new Position(0, afterFirst, 2, 1, 2, 2, false)))
+        assertThat(log.mismatchReason(first)).isNull();
+        assertThat(log.mismatchReason(new Position(0, afterFirst, 2, 1, 2, 2, false)))
                 .startsWith("digest ");
-        assertThat(log.misfitOf(new Position(0, afterFirst, 4, 1, 4, 4, false)))
+        assertThat(log.mismatchReason(new Position(0, afterFirst, 4, 1, 4, 4, false)))
                 .isEqualTo("last log index of partition 0 should be 3 but is 4");
 
-        log.moveTo(first);
+        log.resetTo(first);
         assertThat(log.lastLogIndex()).isEqualTo(1);
         assertThat(log.nextSequence()).isEqualTo(1);
     }
@@ -156,11 +156,11 @@ final class PartitionLogTrackerTest {
     @Test
     void committedPosition_excludesTheUncommittedSuffix() {
         append(1, 2);
-        int afterFirst = log.digest();
+        int afterFirst = log.lastDigest();
         append(3, 0);
         append(3, 1);
-        log.confirmUpTo(1, this::noteConfirmed);
-        assertThat(log.confirmedPosition(false))
+        log.commitUpTo(1, this::noteCommitted);
+        assertThat(log.committedPosition(false))
                 .isEqualTo(new Position(0, afterFirst, 1, 1, 2, 2, false));
     }
 }

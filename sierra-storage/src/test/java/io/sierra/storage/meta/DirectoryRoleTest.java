@@ -27,7 +27,7 @@ final class DirectoryRoleTest {
     }
 
     private void createReplica() throws IOException {
-        createStore().withAlso(FormatFeatures.REPLICAS).write(disk);
+        createStore().withAddedFeature(FormatFeatures.REPLICAS).write(disk);
     }
 
     private void create(String path) throws IOException {
@@ -45,7 +45,7 @@ final class DirectoryRoleTest {
     void replicaWithoutAnyClusterFile_mayRunAloneButNotInACluster() throws IOException {
         createReplica();
         assertThat(DirectoryRole.of(disk)).isEqualTo(UNMARKED_COPY);
-        DirectoryRole.requireMayRunAlone(disk);
+        DirectoryRole.requireMayRunStandalone(disk);
         assertThatIOException().isThrownBy(() -> DirectoryRole.requireMayRunInCluster(disk));
     }
 
@@ -54,7 +54,7 @@ final class DirectoryRoleTest {
     void replicaWithAnotherClusterFile_mayNotRun(String clusterFile) throws IOException {
         createReplica();
         create(clusterFile);
-        assertThatIOException().isThrownBy(() -> DirectoryRole.requireMayRunAlone(disk));
+        assertThatIOException().isThrownBy(() -> DirectoryRole.requireMayRunStandalone(disk));
         assertThatIOException().isThrownBy(() -> DirectoryRole.requireMayRunInCluster(disk));
     }
 

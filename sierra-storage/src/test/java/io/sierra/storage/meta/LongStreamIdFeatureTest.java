@@ -55,7 +55,7 @@ final class LongStreamIdFeatureTest extends LongStreamIdFeatureTestBase {
     void firstLongId_isRejectedUntilMetaJsonCanBeWritten() throws IOException {
         try (EventStore store = open(disk)) {
             store.engine()
-                    .onNewFeature(_ -> {
+                    .setFeatureEnabler(_ -> {
                         throw new IOException("no room");
                     });
             assertThat(store.append(eventOf(LONG)))
@@ -74,7 +74,7 @@ final class LongStreamIdFeatureTest extends LongStreamIdFeatureTestBase {
                 EventStore follower = open(other)) {
             List<EncodedEntry> entries = new ArrayList<>();
             entries.addAll(leader.engine().bucket(0).replicatedLogs().read(0, 1, 1 << 20));
-            leader.engine().bucket(0).onAppended(entries::add);
+            leader.engine().bucket(0).setAppendListener(entries::add);
             leader.append(eventOf(LONG));
             BucketStore bucket = follower.engine().bucket(0);
             assertThat(bucket.replicatedLogs().append(entries.getFirst())).isTrue();

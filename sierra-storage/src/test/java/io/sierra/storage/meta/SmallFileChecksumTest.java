@@ -73,19 +73,20 @@ final class SmallFileChecksumTest {
     @Test
     void metaFile_withAnyFlippedBit_isCorrupt() throws IOException {
         forEachFlippedBit(
-                StoreMetadata.PATH,
-                () -> assertThat(StoreMetadata.readIfUndamaged(disk)).isEmpty());
+                StoreMetadata.PATH, () -> assertThat(StoreMetadata.readIfIntact(disk)).isEmpty());
     }
 
     @Test
-    void damageNotes_withAnyFlippedBit_keepTheBucketOffline() throws IOException {
+    void corruptionRecord_withAnyFlippedBit_keepsTheBucketOffline() throws IOException {
         CorruptionRecord corruptionRecord = CorruptionRecord.read(disk, 0, List.of(0));
         corruptionRecord.add(0, "a bad sector");
         corruptionRecord.save();
 
         forEachFlippedBit(
                 "buckets/00000/damage.json",
-                () -> assertThat(CorruptionRecord.read(disk, 0, List.of(0)).areLost()).isTrue());
+                () ->
+                        assertThat(CorruptionRecord.read(disk, 0, List.of(0)).isUnparsable())
+                                .isTrue());
     }
 
     @Test
@@ -102,7 +103,8 @@ final class SmallFileChecksumTest {
 
     @Test
     void clockFile_withAnyFlippedBitOrTruncated_isCorrupt() throws IOException {
-        ClockJumpDetector.noteLook(disk, Instant.ofEpochMilli(1_798_286_400_000L), List.of(12, 11));
+        ClockJumpDetector.recordCheckTime(
+                disk, Instant.ofEpochMilli(1_798_286_400_000L), List.of(12, 11));
         byte[] intact = AtomicFile.read(disk, CLOCK);
         ClockStateFile.verify(disk, 2);
         Check isCorrupt =

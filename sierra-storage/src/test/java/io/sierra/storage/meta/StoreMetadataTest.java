@@ -86,7 +86,7 @@ final class StoreMetadataTest {
 
     @Test
     void closeWithLayout_emptyStore_recreatesItWithTheNewLayout() throws IOException {
-        EventStore.open(disk, OPTIONS).engine().closeWithLayout(4, 2 << 20);
+        EventStore.open(disk, OPTIONS).engine().closeAndRecreateWithLayout(4, 2 << 20);
 
         StoreMetadata meta = StoreMetadata.read(disk);
         assertThat(meta.partitioning()).isEqualTo(new Partitioning(4, 2));
@@ -110,7 +110,7 @@ final class StoreMetadataTest {
             device.faults().crashAfter(operations);
             boolean isClosed = true;
             try {
-                store.engine().closeWithLayout(4, OPTIONS.segmentSizeBytes());
+                store.engine().closeAndRecreateWithLayout(4, OPTIONS.segmentSizeBytes());
             } catch (IOException _) {
                 isClosed = false;
             }
@@ -134,7 +134,7 @@ final class StoreMetadataTest {
             written.append(TestEventFactory.event("客户", "{}"));
         }
         EventStore store = EventStore.open(disk, OPTIONS);
-        assertThatThrownBy(() -> store.engine().closeWithLayout(4, 2 << 20))
+        assertThatThrownBy(() -> store.engine().closeAndRecreateWithLayout(4, 2 << 20))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("already contains events");
         try (EventStore again = EventStore.open(disk, OPTIONS)) {
@@ -159,7 +159,7 @@ final class StoreMetadataTest {
             })
     void corruptMetaJson_isRejected(String json) throws IOException {
         write(json);
-        assertDamaged();
+        assertCorrupt();
     }
 
     @Test
@@ -182,7 +182,7 @@ final class StoreMetadataTest {
                         COMPLETE.replace(": 1,", ": 3, \"features\": [1],"),
                         COMPLETE.replace(": 1,", ": [1],"))) {
             write(json);
-            assertDamaged();
+            assertCorrupt();
         }
     }
 
@@ -204,7 +204,7 @@ final class StoreMetadataTest {
                                 .formatted(STORE_ID));
     }
 
-    private void assertDamaged() {
+    private void assertCorrupt() {
         assertThatThrownBy(() -> EventStore.open(disk, OPTIONS))
                 .isInstanceOf(IOException.class)
                 .hasMessageContainingAll("meta.json", "corrupt");
@@ -231,11 +231,11 @@ final class StoreMetadataTest {
     @Test
     void newerFormatWithUnknownFields_isNotReportedAsCorrupt() throws IOException {
         write(COMPLETE.replace(": 1,", ": 4, \"sizes\": [1],"));
-        assertThatThrownBy(() -> StoreMetadata.readIfUndamaged(disk))
+        assertThatThrownBy(() -> StoreMetadata.readIfIntact(disk))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("format version 4");
         write(COMPLETE.replace(": 1,", ": 3, \"features\": [\"tags\", \"new\"], \"sizes\": [1],"));
-        assertThatThrownBy(() -> StoreMetadata.readIfUndamaged(disk))
+        assertThatThrownBy(() -> StoreMetadata.readIfIntact(disk))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(
                         "does not support (new): use the version that wrote the store");
@@ -246,12 +246,14 @@ final class StoreMetadataTest {
     void features_areStoredInTheOldestFormatThatSupportsThem() throws IOException {
         StoreMetadata old =
                 new StoreMetadata(1, UUID.fromString(STORE_ID), 8, 2, 1 << 20, Set.of());
-        assertThat(old.with(Set.of())).isEqualTo(old);
-        assertThat(old.withAlso(FormatFeatures.REPLICAS).formatVersion()).isEqualTo(2);
-        assertThat(old.withAlso(FormatFeatures.REPLICAS).with(Set.of())).isEqualTo(old);
+        assertThat(old.withFeatures(Set.of())).isEqualTo(old);
+        assertThat(old.withAddedFeature(FormatFeatures.REPLICAS).formatVersion()).isEqualTo(2);
+        assertThat(old.withAddedFeature(FormatFeatures.REPLICAS).withFeatures(Set.of()))
+                .isEqualTo(old);
 
         StoreMetadata tagged =
-                old.with(Set.of(FormatFeatures.TAGS)).withAlso(FormatFeatures.REPLICAS);
+                old.withFeatures(Set.of(FormatFeatures.TAGS))
+                        .withAddedFeature(FormatFeatures.REPLICAS);
         assertThat(tagged.formatVersion()).isEqualTo(3);
         tagged.write(disk);
         assertThat(metaJson()).contains("\"features\" : [ \"replicas\", \"tags\" ],");
@@ -273,7 +275,7 @@ final class StoreMetadataTest {
         write(textWithoutChecksum().replace(id, "00000000-0000-4000-8000-000000000001"));
         try (EventStore store = EventStore.open(disk, OPTIONS)) {
             for (int partitionId = 0; partitionId < 8; partitionId++) {
-                assertThat(store.engine().bucket(partitionId % 2).damageOf(partitionId))
+                assertThat(store.engine().bucket(partitionId % 2).corruptionOf(partitionId))
                         .contains("store id");
             }
         }

@@ -75,7 +75,7 @@ final class ColdReadTest {
                                 TestEventFactory.id(i),
                                 "x".repeat(90));
                 assertThat(
-                                bucket.stage(
+                                bucket.stageAppend(
                                         event.streamId().defaultPartitionKey(),
                                         List.of(event),
                                         BucketStore.ALONE_TERM,
@@ -84,7 +84,7 @@ final class ColdReadTest {
             }
             bucket.write();
             bucket.sync();
-            bucket.drainStaged(bucket::confirm);
+            bucket.drainStagedLogEnds(bucket::commit);
             bucket.endBatch();
         }
         ManuallySteppedExecutors indexing = new ManuallySteppedExecutors(/* fanOut= */ 4);
@@ -152,8 +152,8 @@ final class ColdReadTest {
     private void rebuild(String prefix) throws IOException {
         IndexQuery query =
                 IndexQuery.of(List.of(), List.of(TestEventFactory.utf8(prefix)))
-                        .ordered()
-                        .withGaps();
+                        .withOrderPreserved()
+                        .withExpiryGaps();
         EventReader reader = store.engine().reader();
         reader.scanPartition(
                 0,

@@ -55,7 +55,7 @@ final class CompactedScanTest {
 
     private void append(List<NewEvent> events) {
         long sequence = watermark();
-        assertThat(fixture.store.append(Tombstone.keyOf(0), events))
+        assertThat(fixture.store.append(Tombstone.partitionKeyOf(0), events))
                 .isInstanceOf(AppendResult.Appended.class);
         for (NewEvent event : events) {
             live.put(sequence++, event.streamId().toString());
@@ -74,7 +74,10 @@ final class CompactedScanTest {
     }
 
     private void expire(String prefix, long endSequence) {
-        append(List.of(ExpiryTombstoneFactory.prefix(0, prefix, List.of(), 0, endSequence)));
+        append(
+                List.of(
+                        ExpiryTombstoneFactory.createPrefixExpiry(
+                                0, prefix, List.of(), 0, endSequence)));
         live.headMap(endSequence).values().removeIf(stream -> stream.startsWith(prefix));
     }
 
@@ -153,12 +156,12 @@ final class CompactedScanTest {
         long firstLive = watermark();
         appendStreams("order-", 1);
 
-        Scan scan = scan(prefix("order-").ordered());
+        Scan scan = scan(prefix("order-").withOrderPreserved());
         assertThat(scan.sequences).endsWith(firstLive).hasSizeLessThan(4);
         assertThat(scan.idleSteps).isLessThan(4);
 
         fixture.lacksDescriptors = true;
-        assertThat(scan(prefix("order-").ordered()).sequences)
+        assertThat(scan(prefix("order-").withOrderPreserved()).sequences)
                 .as("only the newest day needs its file")
                 .containsExactly(firstLive - 1, firstLive);
     }
@@ -170,12 +173,12 @@ final class CompactedScanTest {
 
         CandidateSequences candidates =
                 Objects.requireNonNull(
-                                fixture.store.engine().bucket(0).reader().lister().selections())
+                                fixture.store.engine().bucket(0).reader().lister().selectionIndex())
                         .candidatesAt(
                                 0,
                                 /* sequence= */ 0,
                                 /* isBackwards= */ false,
-                                prefix("account-").withGaps(),
+                                prefix("account-").withExpiryGaps(),
                                 _ -> fail("read the tombstones"));
 
         assertThat(candidates.nextCandidate(0, /* isBackwards= */ false)).isZero();
@@ -197,11 +200,11 @@ final class CompactedScanTest {
         assertJumps();
 
         String first = fixture.selectionFiles().getFirst();
-        long version = fixture.disk.versionOf(first);
+        long version = fixture.disk.modificationStampOf(first);
         fixture.restart();
         fixture.settle();
         assertJumps();
-        assertThat(fixture.disk.versionOf(first)).isEqualTo(version);
+        assertThat(fixture.disk.modificationStampOf(first)).isEqualTo(version);
     }
 
     @Test

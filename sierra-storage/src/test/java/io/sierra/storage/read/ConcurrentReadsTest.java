@@ -113,14 +113,14 @@ final class ConcurrentReadsTest {
             }
             bucket.write();
             bucket.sync();
-            bucket.drainStaged(bucket::confirm);
+            bucket.drainStagedLogEnds(bucket::commit);
             bucket.endBatch();
         }
     }
 
     /** Returns false if the append was rejected because indexes are waiting to be written. */
     private static boolean append(BucketStore bucket, int partitionId, List<NewEvent> events) {
-        AppendResult result = bucket.stage(key(partitionId), events, 1, 0);
+        AppendResult result = bucket.stageAppend(key(partitionId), events, 1, 0);
         if (result instanceof AppendResult.Refused(Failure failure)) {
             assertThat(failure).isInstanceOf(Failure.MailboxFull.class);
             return false;

@@ -97,10 +97,11 @@ final class EventCountLimitTest {
     @Test
     void counts_withTooManyDistinctEventNames_areRejected() throws IOException {
         EventCountAccumulator tally = new EventCountAccumulator();
-        for (int i = 0; i < 100_000; i++) tally.addName(TestEventFactory.utf8("name-" + i), 1);
+        for (int i = 0; i < 100_000; i++)
+            tally.addCountForName(TestEventFactory.utf8("name-" + i), 1);
         assertThat(tally.counts().groups()).hasSize(100_000);
 
-        tally.addName(TestEventFactory.utf8("another"), 1);
+        tally.addCountForName(TestEventFactory.utf8("another"), 1);
         assertThatThrownBy(tally::counts)
                 .isInstanceOf(CountTooExpensiveException.class)
                 .hasMessageContaining("more than 100000 distinct names");

@@ -167,10 +167,10 @@ final class FilteredScanTest {
 
     /** Waits until the background task has computed the segments' time ranges. */
     private void awaitTimes(int segments) throws InterruptedException {
-        SegmentTimeRanges times = disk.bucket().reader().times();
+        SegmentTimeRanges times = disk.bucket().reader().segmentTimeRanges();
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         for (int segment = 0; segment < segments; segment++) {
-            while (times.of(segment).isEmpty()) {
+            while (times.get(segment).isEmpty()) {
                 assertThat(System.nanoTime() - deadline).isNegative();
                 Thread.sleep(1);
             }

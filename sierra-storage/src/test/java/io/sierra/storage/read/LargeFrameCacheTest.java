@@ -49,7 +49,7 @@ final class LargeFrameCacheTest {
             throws IOException {
         SegmentId segment = new SegmentId(0, segmentNumber, 0);
         FrameReader reader = new FrameReader(segment, "a frame", MemorySegment.NULL);
-        reader.standAt(segment, MemorySegment.ofArray(frame), 0);
+        reader.moveToUnverified(segment, MemorySegment.ofArray(frame), 0);
         return cache.directoryOf(reader);
     }
 

@@ -46,14 +46,14 @@ final class ReadAheadTest {
     }
 
     private void announceAll(BatchReadPrefetcher ahead) {
-        ids.forEach(ahead::get);
-        ahead.get(new EventId(1, 2));
+        ids.forEach(ahead::addEventLookup);
+        ahead.addEventLookup(new EventId(1, 2));
         for (int id = 0; id < PARTITIONS; id++) {
             StreamId stream = StreamId.of("stream-" + id);
-            ahead.streamVersion(stream, TestStore.key(id));
-            ahead.scanStream(stream, TestStore.key(id), 3);
-            ahead.scanPartition(id, 5);
-            ahead.scanPartition(id, EVENTS);
+            ahead.addVersionLookup(stream, TestStore.key(id));
+            ahead.addStreamScan(stream, TestStore.key(id), 3);
+            ahead.addPartitionScan(id, 5);
+            ahead.addPartitionScan(id, EVENTS);
         }
         ahead.fetch();
     }
@@ -83,14 +83,14 @@ final class ReadAheadTest {
 
     @Test
     void readsAfterReadAhead_returnAllEvents() throws IOException {
-        assertAnnouncedReadsGiveAll(disk.store().engine().reader().readAhead());
+        assertAnnouncedReadsGiveAll(disk.store().engine().reader().newPrefetcher());
     }
 
     /** The addresses of a failed fetch must not be touched later, when they may be unmapped. */
     @Test
     void failedFetch_isIgnoredAndTheNextFetchWorks() throws IOException {
         disk.restart();
-        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
+        BatchReadPrefetcher ahead = disk.store().engine().reader().newPrefetcher();
         for (int nth = 1; nth <= 4; nth++) {
             disk.faults().failOnce(Operation.OPEN, nth);
             announceAll(ahead);
@@ -122,25 +122,29 @@ final class ReadAheadTest {
     @Test
     void hints_locateExistingEventsAndReportMissingEvents() throws IOException {
         EventId unknown = new EventId(1, 2);
-        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
+        BatchReadPrefetcher ahead = disk.store().engine().reader().newPrefetcher();
         for (int i = 0; i < 3; i++) {
-            ahead.get(ids.get(i)); // repeated, to show that hints come from the last fetch
+            ahead.addEventLookup(
+                    ids.get(i)); // repeated, to show that hints come from the last fetch
             ahead.fetch();
         }
-        ahead.get(ids.get(7));
-        ahead.streamVersion(StreamId.of("stream-1"), TestStore.key(1));
-        ahead.get(unknown);
-        ahead.streamVersion(StreamId.of("unknown"), TestStore.key(1));
+        ahead.addEventLookup(ids.get(7));
+        ahead.addVersionLookup(StreamId.of("stream-1"), TestStore.key(1));
+        ahead.addEventLookup(unknown);
+        ahead.addVersionLookup(StreamId.of("unknown"), TestStore.key(1));
         ahead.fetch();
 
-        assertThat(ahead.hint(0).known()).isTrue();
-        assertThat(get(ids.get(7), ahead.hint(0)))
+        assertThat(ahead.lookupResult(0).known()).isTrue();
+        assertThat(get(ids.get(7), ahead.lookupResult(0)))
                 .containsExactly(StoredEvent.digest(TestEventFactory.utf8(PAYLOAD + 7)));
-        assertThat(version(1, watermark(1), ahead.hint(1))).isEqualTo(EVENTS / PARTITIONS - 1);
-        assertThat(ahead.hint(2)).isEqualTo(NOTHING_THERE);
-        assertThat(get(unknown, ahead.hint(2))).isEmpty();
-        assertThat(ahead.hint(3)).isEqualTo(NOTHING_THERE);
-        assertThat(ahead.hint(4)).as("no read was requested").isEqualTo(PrefetchedLookup.NONE);
+        assertThat(version(1, watermark(1), ahead.lookupResult(1)))
+                .isEqualTo(EVENTS / PARTITIONS - 1);
+        assertThat(ahead.lookupResult(2)).isEqualTo(NOTHING_THERE);
+        assertThat(get(unknown, ahead.lookupResult(2))).isEmpty();
+        assertThat(ahead.lookupResult(3)).isEqualTo(NOTHING_THERE);
+        assertThat(ahead.lookupResult(4))
+                .as("no read was requested")
+                .isEqualTo(PrefetchedLookup.NONE);
     }
 
     /** A hint may be newer than an early watermark, or older than the current watermark. */
@@ -149,19 +153,19 @@ final class ReadAheadTest {
         long early = watermark(0);
         disk.append(0, PAYLOAD);
         long late = watermark(0);
-        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
-        ahead.streamVersion(StreamId.of("stream-0"), TestStore.key(0));
-        ahead.get(ids.get(3));
+        BatchReadPrefetcher ahead = disk.store().engine().reader().newPrefetcher();
+        ahead.addVersionLookup(StreamId.of("stream-0"), TestStore.key(0));
+        ahead.addEventLookup(ids.get(3));
         ahead.fetch();
         for (int i = 0; i < EVENTS; i++) {
             disk.append(0, PAYLOAD); // into newly created segments
         }
         disk.awaitIndexes();
         for (long watermark : List.of(early, late)) {
-            assertThat(version(0, watermark, ahead.hint(0))).isEqualTo(watermark - 1);
+            assertThat(version(0, watermark, ahead.lookupResult(0))).isEqualTo(watermark - 1);
             assertThat(version(0, watermark, PrefetchedLookup.NONE)).isEqualTo(watermark - 1);
         }
-        assertThat(get(ids.get(3), ahead.hint(1))).hasSize(1);
+        assertThat(get(ids.get(3), ahead.lookupResult(1))).hasSize(1);
     }
 
     /** The index knows the stream's key, so no frame is read unless the watermark is older. */
@@ -199,23 +203,23 @@ final class ReadAheadTest {
 
     @Test
     void hintForAnotherEvent_isIgnored() throws IOException {
-        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
-        ahead.get(ids.get(3));
+        BatchReadPrefetcher ahead = disk.store().engine().reader().newPrefetcher();
+        ahead.addEventLookup(ids.get(3));
         ahead.fetch();
-        assertThat(get(ids.get(4), ahead.hint(0)))
+        assertThat(get(ids.get(4), ahead.lookupResult(0)))
                 .containsExactly(StoredEvent.digest(TestEventFactory.utf8(PAYLOAD + 4)));
     }
 
     @Test
     void readAheadOfAnOfflinePartition_isHarmless() throws IOException {
         disk.bucket().failPartition(0, "broken by a test");
-        announceAll(disk.store().engine().reader().readAhead());
+        announceAll(disk.store().engine().reader().newPrefetcher());
         assertThat(disk.payloads(1)).hasSize(EVENTS / PARTITIONS);
     }
 
     @Test
     void readAheadOnAClosedStore_isHarmless() throws IOException {
-        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
+        BatchReadPrefetcher ahead = disk.store().engine().reader().newPrefetcher();
         disk.shutDown();
         announceAll(ahead);
         disk.start();

@@ -93,7 +93,8 @@ final class ReadCacheTest {
 
     private boolean load(long watermark) throws IOException {
         return compare(
-                files.cached(STREAM, KEY, watermark), scan(STREAM, KEY, ALL, 1_000, watermark));
+                files.cachedReader(STREAM, KEY, watermark),
+                scan(STREAM, KEY, ALL, 1_000, watermark));
     }
 
     private List<Boolean> loadThreeTimes() throws IOException {
@@ -105,10 +106,10 @@ final class ReadCacheTest {
         disk.fill(3);
         assertThat(loadThreeTimes()).endsWith(true);
 
-        disk.store.engine().readCacheBudget().displace(1L << 50);
+        disk.store.engine().readCacheBudget().adjustReservedBytes(1L << 50);
         assertThat(loadThreeTimes()).containsOnly(false);
         disk.append(NAME);
-        disk.store.engine().readCacheBudget().displace(-(1L << 50));
+        disk.store.engine().readCacheBudget().adjustReservedBytes(-(1L << 50));
 
         assertThat(loadThreeTimes()).containsExactly(false, false, true);
     }
@@ -151,7 +152,7 @@ final class ReadCacheTest {
     void doesNotStoreACopyIfTheStreamChangesDuringTheRead() throws IOException {
         disk.fill(3);
         assertThat(load(disk.end())).isFalse();
-        assertThat(files.cached(STREAM, KEY, disk.end())).isNull();
+        assertThat(files.cachedReader(STREAM, KEY, disk.end())).isNull();
         EventVisitor erasing =
                 event -> {
                     try {
@@ -166,7 +167,7 @@ final class ReadCacheTest {
 
         var _ = files.scanStream(STREAM, KEY, ALL, 1_000, disk.end(), erasing);
 
-        assertThat(files.cached(STREAM, KEY, disk.end())).isNull();
+        assertThat(files.cachedReader(STREAM, KEY, disk.end())).isNull();
     }
 
     @Test
@@ -181,14 +182,14 @@ final class ReadCacheTest {
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
-                    assertThat(files.cached(id)).isNull();
-                    assertThat(files.cached(id)).isNull(); // asks for a fill
+                    assertThat(files.cachedReader(id)).isNull();
+                    assertThat(files.cachedReader(id)).isNull(); // asks for a fill
                     return true;
                 };
 
         assertThat(files.get(id, stalling)).isTrue();
 
-        assertThat(compare(files.cached(id), get(id))).isFalse();
+        assertThat(compare(files.cachedReader(id), get(id))).isFalse();
     }
 
     @Test
@@ -203,7 +204,7 @@ final class ReadCacheTest {
         StreamId large = StreamId.of(DeletionFixture.KEPT);
         for (int i = 0; i < 3; i++) {
             long end = disk.end();
-            compare(files.cached(large, KEY, end), scan(large, KEY, ALL, 1_000, end));
+            compare(files.cachedReader(large, KEY, end), scan(large, KEY, ALL, 1_000, end));
         }
 
         assertThat(load(disk.end())).isTrue();
@@ -251,14 +252,14 @@ final class ReadCacheTest {
         long first = random.nextBoolean() ? 0 : random.nextInt(40);
         long last = random.nextInt(4) == 0 ? random.nextInt(40) : Long.MAX_VALUE;
         int count = random.nextInt(4) == 0 ? random.nextInt(5) : 1_000;
-        EventReader cached = files.cached(stream, key, end);
+        EventReader cached = files.cachedReader(stream, key, end);
         switch (random.nextInt(6)) {
             case 0 -> compare(cached, reader -> reader.streamVersion(stream, key, end));
-            case 1 -> compare(cached, reader -> reader.generationStart(stream, key, end));
+            case 1 -> compare(cached, reader -> reader.generationStartVersion(stream, key, end));
             case 2 -> {
                 if (!ids.isEmpty()) {
                     EventId id = ids.get(Math.max(0, ids.size() - 1 - random.nextInt(3)));
-                    compare(files.cached(id), get(id));
+                    compare(files.cachedReader(id), get(id));
                 }
             }
             default ->
@@ -284,7 +285,7 @@ final class ReadCacheTest {
                 long end = reader.watermark(0);
                 StreamId stream = StreamId.of("s" + (end - 1) / 3);
                 PartitionKey key = stream.defaultPartitionKey();
-                EventReader cached = reader.cached(stream, key, end);
+                EventReader cached = reader.cachedReader(stream, key, end);
                 Query query = scan(stream, key, ALL, 10, end);
                 Object expected = query.run(reader);
                 if (cached != null) {
@@ -310,14 +311,15 @@ final class ReadCacheTest {
                 streams.add(stream);
                 store.append(NewEvent.of("s" + i, "E", new byte[payloadBytes]));
                 for (int read = 0; read < 2; read++) {
-                    assertThat(reader.cached(stream, key, i + 1)).isNull();
+                    assertThat(reader.cachedReader(stream, key, i + 1)).isNull();
                     scan(stream, key, ALL, 10, i + 1).run(reader);
                 }
-                assertThat(reader.cached(stream, key, i + 1)).isNotNull();
+                assertThat(reader.cachedReader(stream, key, i + 1)).isNotNull();
             }
 
             assertThat(streams)
-                    .filteredOn(id -> reader.cached(id, id.defaultPartitionKey(), 100) != null)
+                    .filteredOn(
+                            id -> reader.cachedReader(id, id.defaultPartitionKey(), 100) != null)
                     .hasSizeBetween(1, capacityBytes / payloadBytes);
         }
     }

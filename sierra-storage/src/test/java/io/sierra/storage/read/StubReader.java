@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 /** A base for fake readers, with the methods that most of them do not need. */
 public interface StubReader extends EventReader {
     @Override
-    default long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
-            throws IOException {
+    default long generationStartVersion(
+            StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
         throw new IOException("this fake has no stream generations");
     }
 
     @Override
-    default TrimTombstoneMetadata trimHistory(
+    default TrimTombstoneMetadata latestTrimMetadata(
             StreamId streamId, PartitionKey partitionKey, long watermark) {
         return TrimTombstoneMetadata.NONE;
     }
@@ -61,7 +61,7 @@ public interface StubReader extends EventReader {
     }
 
     @Override
-    default SequenceJumps jumps(int partitionId) throws IOException {
+    default SequenceJumps sequenceJumps(int partitionId) throws IOException {
         return SequenceJumps.NONE;
     }
 

@@ -68,7 +68,7 @@ final class TrimHistoryTest {
 
     private NewTombstone trim(long before) throws IOException {
         return Objects.requireNonNull(
-                ExpiryTombstoneFactory.trim(
+                ExpiryTombstoneFactory.createTrim(
                         disk.store.engine().reader(),
                         0,
                         STREAM,
@@ -81,12 +81,16 @@ final class TrimHistoryTest {
 
     private void store(NewEvent tombstone) {
         disk.settle();
-        assertThat(disk.store.append(Tombstone.keyOf(0), List.of(tombstone)))
+        assertThat(disk.store.append(Tombstone.partitionKeyOf(0), List.of(tombstone)))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
     private long latestTrimmed() throws IOException {
-        return disk.store.engine().reader().trimHistory(STREAM, KEY, watermark()).latestMillis();
+        return disk.store
+                .engine()
+                .reader()
+                .latestTrimMetadata(STREAM, KEY, watermark())
+                .latestMillis();
     }
 
     private List<Long> versionsAt(long watermark, boolean isBackwards) throws IOException {
@@ -113,7 +117,7 @@ final class TrimHistoryTest {
             watermarks.add(watermark());
         }
         disk.store.trimAll(STREAM);
-        store(ExpiryTombstoneFactory.prefix(0, "", List.of(), 0, watermark()));
+        store(ExpiryTombstoneFactory.createPrefixExpiry(0, "", List.of(), 0, watermark()));
 
         EventReader reader = disk.store.engine().reader();
         for (int version = 0; version < 20; version++) {
@@ -123,7 +127,7 @@ final class TrimHistoryTest {
             assertThat(versionsAt(watermark, /* isBackwards= */ true))
                     .containsExactly((long) version);
             assertThat(reader.hasStream(STREAM, new long[] {watermark})).isTrue();
-            assertThat(reader.generationStart(STREAM, KEY, watermark)).isZero();
+            assertThat(reader.generationStartVersion(STREAM, KEY, watermark)).isZero();
             List<String> streams = new ArrayList<>();
             reader.scanPartition(
                     0,
@@ -135,7 +139,7 @@ final class TrimHistoryTest {
             assertThat(streams).containsOnlyOnce(NAME);
         }
         assertThat(versionsAt(watermark(), /* isBackwards= */ false)).isEmpty();
-        assertThat(reader.generationStart(STREAM, KEY, watermark())).isEqualTo(20);
+        assertThat(reader.generationStartVersion(STREAM, KEY, watermark())).isEqualTo(20);
     }
 
     @Test
@@ -167,11 +171,11 @@ final class TrimHistoryTest {
     @Test
     void latestTrimmedTime_includesPrefixTombstonesThatCoverTheStream() throws IOException {
         appendAll(1_000);
-        store(ExpiryTombstoneFactory.prefix(0, "grö", List.of(NAME), 0, 1, 7_000));
-        store(ExpiryTombstoneFactory.prefix(0, "other", List.of(), 0, 1, 8_000));
+        store(ExpiryTombstoneFactory.createPrefixExpiry(0, "grö", List.of(NAME), 0, 1, 7_000));
+        store(ExpiryTombstoneFactory.createPrefixExpiry(0, "other", List.of(), 0, 1, 8_000));
         assertThat(latestTrimmed()).isEqualTo(TrimTombstoneMetadata.UNKNOWN);
 
-        store(ExpiryTombstoneFactory.prefix(0, "größe-客", List.of(), 0, 1, 1_000));
+        store(ExpiryTombstoneFactory.createPrefixExpiry(0, "größe-客", List.of(), 0, 1, 1_000));
         assertThat(latestTrimmed()).isEqualTo(1_000);
     }
 
@@ -202,8 +206,10 @@ final class TrimHistoryTest {
         appendAll(1_000);
         StreamTrimOperation trim = new StreamTrimOperation(STREAM, KEY, /* id= */ null);
         List<Long> checkedVersions = new ArrayList<>();
-        StreamTrimOperation.append(
-                () -> trim.all(disk.store.engine().reader(), 0, watermark(), /* user= */ null),
+        StreamTrimOperation.appendTombstone(
+                () ->
+                        trim.createTrimAll(
+                                disk.store.engine().reader(), 0, watermark(), /* user= */ null),
                 (tombstone, checks) -> {
                     assertThat(checks)
                             .extracting(StreamCheck::expectedVersion)

@@ -24,7 +24,7 @@ final class BulkWriteTest {
     private static final long BLOCK = 4_096;
 
     private static void leaveAboveFloor(MemoryDevice disk, EventStore store, long bytes) {
-        disk.setUsableBytes(store.engine().bulkWrites().rule().floorBytes() + bytes);
+        disk.setUsableBytes(store.engine().diskSpaceGate().policy().minFreeBytes() + bytes);
     }
 
     @Test
@@ -42,10 +42,10 @@ final class BulkWriteTest {
     @Test
     void shortDisk_movesOnlyTheOldestSegments_afterTheGracePeriod() throws IOException {
         try (ArchiveFixture node = new ArchiveFixture(GRACE, AFTER)) {
-            DiskSpaceGate gate = node.store.engine().bulkWrites();
+            DiskSpaceGate gate = node.store.engine().diskSpaceGate();
             assertThat(node.runArchiver().dueSegments()).isZero();
 
-            leaveAboveFloor(node.disk, node.store, 3 * gate.rule().segmentSizeBytes() - BLOCK);
+            leaveAboveFloor(node.disk, node.store, 3 * gate.policy().segmentSizeBytes() - BLOCK);
             assertThat(gate.decide(0)).isEqualTo(Decision.WAIT);
             node.runArchiver();
             node.runArchiver();
@@ -63,22 +63,23 @@ final class BulkWriteTest {
     @Test
     void failingColdStorage_isNotWaitedFor() throws IOException {
         try (ArchiveFixture node = new ArchiveFixture(GRACE, AFTER)) {
-            DiskSpaceGate gate = node.store.engine().bulkWrites();
+            DiskSpaceGate gate = node.store.engine().diskSpaceGate();
             node.archive.delete(ColdStorageRoot.MARKER);
             node.runArchiver();
 
             leaveAboveFloor(node.disk, node.store, BLOCK);
-            assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ false)).isTrue();
+            assertThat(gate.tryAdmitReplicaCopy(100, 5_000, /* isUrgent= */ false)).isTrue();
             node.now = node.now.plusSeconds(10);
             leaveAboveFloor(node.disk, node.store, -BLOCK);
-            assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ false)).isFalse();
-            assertThat(gate.copies().read())
+            assertThat(gate.tryAdmitReplicaCopy(100, 5_000, /* isUrgent= */ false)).isFalse();
+            assertThat(gate.replicaCopyProgress().read())
                     .isEqualTo(new ReplicaCopyProgress.Reading(10, 500, Decision.FULL));
 
             node.now = node.now.plusSeconds(600);
-            assertThat(gate.copies().read()).isEqualTo(ReplicaCopyProgress.Reading.IDLE);
-            assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ true)).isTrue();
-            assertThat(gate.copies().read().decision()).isEqualTo(Decision.FULL);
+            assertThat(gate.replicaCopyProgress().read())
+                    .isEqualTo(ReplicaCopyProgress.Reading.IDLE);
+            assertThat(gate.tryAdmitReplicaCopy(100, 5_000, /* isUrgent= */ true)).isTrue();
+            assertThat(gate.replicaCopyProgress().read().decision()).isEqualTo(Decision.FULL);
         }
     }
 
@@ -88,11 +89,11 @@ final class BulkWriteTest {
         try (CompressionFixture node = new CompressionFixture(disk)) {
             node.fill();
             leaveAboveFloor(disk, node.store, BLOCK);
-            assertThat(node.store.engine().bulkWrites().decide(0)).isEqualTo(Decision.WAIT);
+            assertThat(node.store.engine().diskSpaceGate().decide(0)).isEqualTo(Decision.WAIT);
 
             assertThat(node.compress().compressedSegments()).isPositive();
             assertThat(node.store.engine().bucket(0).compressor().isDue(1)).isFalse();
-            assertThat(node.store.engine().bulkWrites().decide(0)).isEqualTo(Decision.WRITE);
+            assertThat(node.store.engine().diskSpaceGate().decide(0)).isEqualTo(Decision.WRITE);
         }
     }
 
@@ -102,11 +103,11 @@ final class BulkWriteTest {
         try (ArchiveFixture node = new ArchiveFixture(GRACE)) {
             archiveAll(node);
             node.store.erase(StreamId.of("order"), 0, Long.MAX_VALUE);
-            node.store.engine().bucket(0).endSegmentSoon(2);
+            node.store.engine().bucket(0).requestSegmentRoll(2);
             leaveAboveFloor(
                     node.disk,
                     node.store,
-                    2 * node.store.engine().bulkWrites().rule().segmentSizeBytes());
+                    2 * node.store.engine().diskSpaceGate().policy().segmentSizeBytes());
 
             node.compact();
             assertThat(DiskContentSearcher.in(node.archive, "x".repeat(100))).hasSize(2);
@@ -151,7 +152,11 @@ final class BulkWriteTest {
             leaveAboveFloor(node.disk, node.store, BLOCK);
 
             assertThat(node.runArchiver().dueSegments()).isZero();
-            assertThat(node.store.engine().bulkWrites().admitCopy(1, 1, /* isUrgent= */ false))
+            assertThat(
+                            node.store
+                                    .engine()
+                                    .diskSpaceGate()
+                                    .tryAdmitReplicaCopy(1, 1, /* isUrgent= */ false))
                     .isFalse();
 
             node.compact();

@@ -17,16 +17,17 @@ final class HeapBudgetPlanTest {
     @ValueSource(longs = {64, 112, 160, 256, 512, 768, 1024, 4096})
     void retainedShares_fitIntoTheHeap(long mebibytes) {
         HeapBudgetPlan plan = new HeapBudgetPlan(mebibytes << 20);
-        plan.configure(Share.CLIENTS, 256 << 20);
-        plan.configure(Share.STREAM_VERSIONS, 32 << 20);
-        plan.configure(Share.READ_CACHE, 128 << 20);
-        cache.setCapacity(plan.bytes(Share.READ_CACHE), plan.ceilingBytes(Share.READ_CACHE));
-        cache.displace(plan.bytes(Share.TOMBSTONES) + plan.bytes(Share.DEADLINES));
+        plan.setLimit(Share.CLIENTS, 256 << 20);
+        plan.setLimit(Share.STREAM_VERSIONS, 32 << 20);
+        plan.setLimit(Share.READ_CACHE, 128 << 20);
+        cache.setCapacity(plan.limitBytes(Share.READ_CACHE), plan.ceilingBytes(Share.READ_CACHE));
+        cache.adjustReservedBytes(
+                plan.limitBytes(Share.TOMBSTONES) + plan.limitBytes(Share.DEADLINES));
 
-        long retained = cache.bytes();
+        long retained = cache.capacityBytes();
         for (Share share : Share.values()) {
             if (share.kind() == Kind.RETAINED && share != Share.READ_CACHE) {
-                retained += plan.bytes(share);
+                retained += plan.limitBytes(share);
             }
         }
 
@@ -37,25 +38,26 @@ final class HeapBudgetPlanTest {
     void readCache_yieldsToTombstonesInSteps_andRecovers() {
         List<Long> shrunkTo = new ArrayList<>();
         cache.setCapacity(800, 1_000);
-        cache.onShrink(() -> shrunkTo.add(cache.bytes()));
-        TombstoneHeapBudget tombstones = new TombstoneHeapBudget(2, 1_000, cache::displace);
+        cache.addShrinkListener(() -> shrunkTo.add(cache.capacityBytes()));
+        TombstoneHeapBudget tombstones =
+                new TombstoneHeapBudget(2, 1_000, cache::adjustReservedBytes);
 
         for (long bytes : new long[] {200, 299, 300, 299, 300, 600}) {
-            tombstones.set(0, bytes);
+            tombstones.setUsage(0, bytes);
         }
-        tombstones.set(1, 500);
+        tombstones.setUsage(1, 500);
         assertThat(shrunkTo).containsExactly(700L, 400L, 0L);
 
-        tombstones.set(0, 0);
-        tombstones.set(1, 210);
-        assertThat(cache.bytes()).isEqualTo(800);
+        tombstones.setUsage(0, 0);
+        tombstones.setUsage(1, 210);
+        assertThat(cache.capacityBytes()).isEqualTo(800);
     }
 
     @Test
     void readCache_countsTombstonesThatWereRecoveredBeforeItWasSized() {
-        cache.displace(400);
+        cache.adjustReservedBytes(400);
         cache.setCapacity(800, 800);
 
-        assertThat(cache.bytes()).isEqualTo(400);
+        assertThat(cache.capacityBytes()).isEqualTo(400);
     }
 }

@@ -109,8 +109,8 @@ final class FrameCodecTest {
                         + "0000000000000000000000000000000000000000000000000000000000000000"
                         + "0000000000000000";
         ByteBuffer buffer = buffer();
-        new FrameEncoder().encodeDurableEnd(buffer, new FrameStamp(SEGMENT, START, START, 0));
-        int length = (int) FrameEncoder.lengthOfEmpty();
+        new FrameEncoder().encodeDurableEndMarker(buffer, new FrameStamp(SEGMENT, START, START, 0));
+        int length = (int) FrameEncoder.lengthOfEmptyFrame();
         assertThat(buffer.position() - START).isEqualTo(length);
         assertThat(HexFormat.of().formatHex(buffer.array(), START, START + length))
                 .isEqualTo(golden);
@@ -138,7 +138,7 @@ final class FrameCodecTest {
                         + "050000000000000003000000000000000000000000000000";
         ByteBuffer buffer = buffer();
         new FrameEncoder()
-                .encodeHole(
+                .encodeGapMarker(
                         FrameKind.LOST,
                         buffer,
                         new FrameStamp(SEGMENT, START, START, 47),
@@ -152,7 +152,7 @@ final class FrameCodecTest {
     void moveTo_lossMarker_decodesLostRange() throws CorruptSegmentException {
         ByteBuffer buffer = buffer();
         new FrameEncoder()
-                .encodeHole(
+                .encodeGapMarker(
                         FrameKind.LOST,
                         buffer,
                         new FrameStamp(SEGMENT, START, START, 47),
@@ -165,9 +165,9 @@ final class FrameCodecTest {
         assertThat(frame.lastLogIndex()).isEqualTo(12);
         assertThat(frame.firstSequence()).isEqualTo(40);
         assertThat(frame.endSequence()).isEqualTo(47);
-        assertThat(frame.chain()).isEqualTo(0x0BAD_CAFE);
+        assertThat(frame.chainDigest()).isEqualTo(0x0BAD_CAFE);
         assertThat(frame.digest()).isEqualTo(0xFEED_F00D);
-        assertThat(frame.lostVersions()).isEqualTo(LOST.versions());
+        assertThat(frame.lostStreamVersions()).isEqualTo(LOST.versions());
         assertThat(frame.nextEvent()).isFalse();
         assertThat(frame.nextFileOffset()).isEqualTo(START + 152);
     }
@@ -194,8 +194,8 @@ final class FrameCodecTest {
         assertThat(frame.logIndex()).isEqualTo(9);
         assertThat(frame.term()).isEqualTo(2);
         assertThat(frame.firstSequence()).isEqualTo(40);
-        assertThat(frame.chain()).isEqualTo(0x0BAD_CAFE);
-        assertThat(frame.durableEnd()).isEqualTo(4_000);
+        assertThat(frame.chainDigest()).isEqualTo(0x0BAD_CAFE);
+        assertThat(frame.durableEndOffset()).isEqualTo(4_000);
         assertThat(frame.watermark()).isEqualTo(39);
         assertThat(frame.transactionIdMostSignificantBits()).isEqualTo(0x2122_2324_2526_2728L);
         assertThat(frame.transactionIdLeastSignificantBits()).isEqualTo(0x292A_2B2C_2D2E_2F30L);
@@ -227,9 +227,9 @@ final class FrameCodecTest {
             byte[] file = encoded.file().clone();
             file[START + bit / 8] ^= (byte) (1 << bit % 8);
             FrameReader frame = reader(SEGMENT, file);
-            assertThat(frame.look(START))
+            assertThat(frame.validateAt(START))
                     .as("bit %d", bit)
-                    .isEqualTo(bit < headerBits ? Verdict.NO_FRAME : Verdict.DAMAGED_BODY);
+                    .isEqualTo(bit < headerBits ? Verdict.NO_FRAME : Verdict.CORRUPT_BODY);
             assertThatThrownBy(() -> frame.moveTo(START))
                     .isInstanceOf(CorruptSegmentException.class)
                     .hasMessageContaining("file at offset " + START);
@@ -239,18 +239,18 @@ final class FrameCodecTest {
     @Test
     void frameValidation_rejectsAMisplacedFrame() {
         EncodedSegment encoded = encodeEvents(4_000, 39);
-        assertThat(reader(SEGMENT, encoded.file()).look(START)).isEqualTo(Verdict.VALID);
-        assertThat(reader(new SegmentId(3, 8), encoded.file()).look(START))
+        assertThat(reader(SEGMENT, encoded.file()).validateAt(START)).isEqualTo(Verdict.VALID);
+        assertThat(reader(new SegmentId(3, 8), encoded.file()).validateAt(START))
                 .isEqualTo(Verdict.NO_FRAME);
-        assertThat(reader(new SegmentId(3, 7, 99), encoded.file()).look(START))
+        assertThat(reader(new SegmentId(3, 7, 99), encoded.file()).validateAt(START))
                 .as("in another store")
                 .isEqualTo(Verdict.NO_FRAME);
-        assertThat(reader(new SegmentId(4, 7), encoded.file()).look(START))
+        assertThat(reader(new SegmentId(4, 7), encoded.file()).validateAt(START))
                 .isEqualTo(Verdict.NO_FRAME);
         for (int offset = 0; offset < START; offset += 8) {
             byte[] moved = new byte[8_192];
             System.arraycopy(encoded.file(), START, moved, offset, encoded.frameLength());
-            assertThat(reader(SEGMENT, moved).look(offset)).isEqualTo(Verdict.NO_FRAME);
+            assertThat(reader(SEGMENT, moved).validateAt(offset)).isEqualTo(Verdict.NO_FRAME);
         }
     }
 
@@ -258,11 +258,11 @@ final class FrameCodecTest {
     void frameValidation_rejectsATruncatedFrame() {
         EncodedSegment encoded = encodeEvents(4_000, 39);
         FrameReader whole = reader(SEGMENT, encoded.file());
-        whole.look(START);
+        whole.validateAt(START);
         int end = (int) whole.nextFileOffset() - 7;
         for (int size = 0; size < end; size += 13) {
             byte[] file = java.util.Arrays.copyOf(encoded.file(), size);
-            assertThat(reader(SEGMENT, file).look(START)).isEqualTo(Verdict.NO_FRAME);
+            assertThat(reader(SEGMENT, file).validateAt(START)).isEqualTo(Verdict.NO_FRAME);
         }
     }
 

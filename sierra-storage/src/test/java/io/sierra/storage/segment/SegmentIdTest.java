@@ -12,7 +12,7 @@ class SegmentIdTest {
         for (int number : new int[] {0, 7, 1_234_567_890, Integer.MAX_VALUE - 1}) {
             String directory = new SegmentId(3, number).directory();
             String name = directory.substring(directory.lastIndexOf('/') + 1);
-            assertThat(SegmentId.numberOf(name)).isEqualTo(number);
+            assertThat(SegmentId.parseDirectoryName(name)).isEqualTo(number);
         }
     }
 
@@ -28,6 +28,6 @@ class SegmentIdTest {
                 "9999999999"
             })
     void numberOf_invalidName_returnsMinusOne(String name) {
-        assertThat(SegmentId.numberOf(name)).isEqualTo(-1);
+        assertThat(SegmentId.parseDirectoryName(name)).isEqualTo(-1);
     }
 }

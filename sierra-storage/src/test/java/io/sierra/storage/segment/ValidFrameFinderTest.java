@@ -29,14 +29,15 @@ final class ValidFrameFinderTest {
     private ValidFrameFinder search(byte[] bytes) throws IOException {
         DeviceFile file = device.create(PATH);
         file.write(ByteBuffer.wrap(bytes), 0);
-        return ValidFrameFinder.inQuietFile(SEGMENT, file);
+        return ValidFrameFinder.forImmutableFile(SEGMENT, file);
     }
 
     private static byte[] fileWithFramesAt(int... offsets) {
         ByteBuffer buffer = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         for (int start : offsets) {
             buffer.position(start);
-            new FrameEncoder().encodeDurableEnd(buffer, new FrameStamp(SEGMENT, start, start, 0));
+            new FrameEncoder()
+                    .encodeDurableEndMarker(buffer, new FrameStamp(SEGMENT, start, start, 0));
         }
         return buffer.array();
     }
@@ -52,7 +53,7 @@ final class ValidFrameFinderTest {
             assertThat(search.skipZeros(after)).isEqualTo(-1);
             assertThat(search.isZeroFrom(after)).isTrue();
             assertThat(search.isZeroFrom(nonZeroAt & -8)).isFalse();
-            assertThat(search.nextValid(0)).isEqualTo(-1);
+            assertThat(search.nextValidOffset(0)).isEqualTo(-1);
         }
     }
 
@@ -61,7 +62,7 @@ final class ValidFrameFinderTest {
     void trailingZeros_areReadOnlyOnce() throws IOException {
         try (ValidFrameFinder search = search(fileWithFramesAt(64))) {
             long reads = device.faults().count(Operation.READ);
-            assertThat(search.nextValid(64 + FRAME)).isEqualTo(-1);
+            assertThat(search.nextValidOffset(64 + FRAME)).isEqualTo(-1);
             assertThat(search.isZeroFrom(64 + FRAME)).isTrue();
             assertThat(device.faults().count(Operation.READ)).isEqualTo(reads);
         }
@@ -72,14 +73,14 @@ final class ValidFrameFinderTest {
     void nextValid_cachesItsLastResult() throws IOException {
         int last = 2 * CHUNK + 800;
         try (ValidFrameFinder search = search(fileWithFramesAt(800, last))) {
-            assertThat(search.nextValid(64)).isEqualTo(800);
-            assertThat(search.nextValid(808)).isEqualTo(last);
-            assertThat(search.look(64)).isEqualTo(Verdict.NO_FRAME);
+            assertThat(search.nextValidOffset(64)).isEqualTo(800);
+            assertThat(search.nextValidOffset(808)).isEqualTo(last);
+            assertThat(search.validateAt(64)).isEqualTo(Verdict.NO_FRAME);
             long reads = device.faults().count(Operation.READ);
-            assertThat(search.nextValid(1_600)).isEqualTo(last);
+            assertThat(search.nextValidOffset(1_600)).isEqualTo(last);
             assertThat(device.faults().count(Operation.READ)).isEqualTo(reads);
-            assertThat(search.nextValid(64)).as("it goes back").isEqualTo(800);
-            assertThat(search.nextValid(last + 8)).isEqualTo(-1);
+            assertThat(search.nextValidOffset(64)).as("it goes back").isEqualTo(800);
+            assertThat(search.nextValidOffset(last + 8)).isEqualTo(-1);
         }
     }
 
@@ -87,9 +88,9 @@ final class ValidFrameFinderTest {
     void frameSpanningWindowBoundary_isRead() throws IOException {
         int start = CHUNK - FRAME / 2 / 8 * 8;
         try (ValidFrameFinder search = search(fileWithFramesAt(64, start))) {
-            assertThat(search.look(64)).isEqualTo(Verdict.VALID);
-            assertThat(search.look(start)).isEqualTo(Verdict.VALID);
-            assertThat(search.frame().durableEnd()).isEqualTo(start);
+            assertThat(search.validateAt(64)).isEqualTo(Verdict.VALID);
+            assertThat(search.validateAt(start)).isEqualTo(Verdict.VALID);
+            assertThat(search.frame().durableEndOffset()).isEqualTo(start);
         }
     }
 
@@ -97,16 +98,16 @@ final class ValidFrameFinderTest {
     void unreadableSector_isCorruptionNotEndOfLog() throws IOException {
         try (ValidFrameFinder search = search(fileWithFramesAt(64, 4_096, 8_192))) {
             device.faults().makeUnreadable(PATH, 4_096, 4_608);
-            search.forget();
-            assertThat(search.look(64)).isEqualTo(Verdict.VALID);
-            assertThat(search.nextValid(64 + FRAME)).isEqualTo(8_192);
+            search.invalidate();
+            assertThat(search.validateAt(64)).isEqualTo(Verdict.VALID);
+            assertThat(search.nextValidOffset(64 + FRAME)).isEqualTo(8_192);
             assertThat(search.isZeroFrom(4_096)).isFalse();
-            assertThat(search.interruptionAt(4_096, Verdict.NO_FRAME, 8_192, 0))
+            assertThat(search.classifyInvalidFrame(4_096, Verdict.NO_FRAME, 8_192, 0))
                     .isEqualTo(LogEndReason.CORRUPTION);
-            assertThat(search.interruptionAt(4_000, Verdict.NO_FRAME, 8_192, 0))
+            assertThat(search.classifyInvalidFrame(4_000, Verdict.NO_FRAME, 8_192, 0))
                     .as("zeros before it")
                     .isEqualTo(LogEndReason.TORN_TAIL);
-            assertThat(search.problemAt(4_096)).hasMessageContaining("cannot read at 4096");
+            assertThat(search.corruptionErrorAt(4_096)).hasMessageContaining("cannot read at 4096");
         }
     }
 }

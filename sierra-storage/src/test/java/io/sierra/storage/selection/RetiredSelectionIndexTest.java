@@ -33,7 +33,7 @@ final class RetiredSelectionIndexTest {
 
     @AfterEach
     void restoreHeapShare() {
-        HeapBudgetPlan.CURRENT.configure(Share.SELECTION_INDEX, Long.MAX_VALUE);
+        HeapBudgetPlan.CURRENT.setLimit(Share.SELECTION_INDEX, Long.MAX_VALUE);
     }
 
     @Test
@@ -54,7 +54,7 @@ final class RetiredSelectionIndexTest {
 
     @Test
     void smallHeap_readsOnlyAFewTableEntriesForEachChunk() throws IOException {
-        HeapBudgetPlan.CURRENT.configure(Share.SELECTION_INDEX, 0);
+        HeapBudgetPlan.CURRENT.setLimit(Share.SELECTION_INDEX, 0);
         try (SteppedStore fixture = new SteppedStore(PARTITIONS, PARTITIONS)) {
             fill(fixture);
 

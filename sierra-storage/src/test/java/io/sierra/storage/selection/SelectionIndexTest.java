@@ -58,7 +58,10 @@ public final class SelectionIndexTest {
     /** Returns the sequences of the events that a feed with a prefix reads. */
     public static List<Long> visited(EventStore store, int partitionId, String prefix)
             throws IOException {
-        IndexQuery query = IndexQuery.of(List.of(), List.of(utf8(prefix))).ordered().withGaps();
+        IndexQuery query =
+                IndexQuery.of(List.of(), List.of(utf8(prefix)))
+                        .withOrderPreserved()
+                        .withExpiryGaps();
         EventReader reader = store.engine().reader();
         List<Long> sequences = new ArrayList<>();
         reader.scanPartition(
@@ -190,7 +193,7 @@ public final class SelectionIndexTest {
     @ValueSource(longs = {4_000, 0})
     void fullHeapShare_leavesTheOldestSegmentsOnDisk_andReadsStillSkip(long shareBytes)
             throws IOException {
-        HeapBudgetPlan.CURRENT.configure(Share.SELECTION_INDEX, shareBytes);
+        HeapBudgetPlan.CURRENT.setLimit(Share.SELECTION_INDEX, shareBytes);
         try (SteppedStore fixture = new SteppedStore(1, 10)) {
             for (int i = 0; i <= 400; i++) {
                 append(fixture, i % 40 == 7 ? "invoice-1" : "order-1", "Added");
@@ -202,7 +205,7 @@ public final class SelectionIndexTest {
             assertThat(visited(fixture, "invoice-")).containsExactly(expected);
             assertThat(fixture.selectionFiles()).hasSize(10);
         } finally {
-            HeapBudgetPlan.CURRENT.configure(Share.SELECTION_INDEX, Long.MAX_VALUE);
+            HeapBudgetPlan.CURRENT.setLimit(Share.SELECTION_INDEX, Long.MAX_VALUE);
         }
     }
 }

@@ -101,7 +101,7 @@ public final class ArchiveFixture implements AutoCloseable {
     }
 
     public ArchiveStatus runArchiver() {
-        archiver.moveWhatIsDue();
+        archiver.archiveDueSegments();
         return archiver.status();
     }
 

@@ -96,7 +96,7 @@ public abstract class ArchiveTestBase {
     }
 
     protected ArchiveStatus move() {
-        archiver.moveWhatIsDue();
+        archiver.archiveDueSegments();
         return archiver.status();
     }
 

@@ -113,11 +113,11 @@ public final class BitRotInjector {
         boolean inHeader =
                 frame.end() - frame.start() <= HEADER_BYTES + MAX_GAP_BYTES || random.nextBoolean();
         long body = frame.start() + HEADER_BYTES;
-        boolean isDamaged =
+        boolean isCorrupt =
                 inHeader
                         ? flip(disk, segment, frame.start(), HEADER_BYTES)
                         : flip(disk, segment, body, frame.end() - MAX_GAP_BYTES - body + 1);
-        if (!isDamaged) {
+        if (!isCorrupt) {
             return null; // these bytes are not stored
         }
         boolean isEntry = frame.kind().hasEvents();
@@ -160,19 +160,19 @@ public final class BitRotInjector {
 
     private boolean flip(MemoryDevice disk, SegmentId segment, long start, long lengthBytes)
             throws IOException {
-        boolean isDamaged = false;
+        boolean isCorrupt = false;
         List<Long> flipped = new ArrayList<>();
         for (int i = random.nextInt(1, 4); i > 0; i--) {
             long bit = random.nextLong(lengthBytes * Byte.SIZE);
             if (!flipped.contains(bit)) {
                 flipped.add(bit);
-                isDamaged |=
+                isCorrupt |=
                         disk.flipBits(
                                 segment.dataFile(),
                                 start + bit / Byte.SIZE,
                                 1 << (int) (bit % Byte.SIZE));
             }
         }
-        return isDamaged;
+        return isCorrupt;
     }
 }

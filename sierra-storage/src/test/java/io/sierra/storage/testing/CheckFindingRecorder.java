@@ -44,17 +44,17 @@ public final class CheckFindingRecorder implements StoreCheckListener {
     }
 
     @Override
-    public void read(long lengthBytes) {
+    public void onBytesRead(long lengthBytes) {
         readBytes.addAndGet(lengthBytes);
     }
 
     @Override
-    public void found(StoreCheckFinding finding) {
+    public void onFinding(StoreCheckFinding finding) {
         findings.add(finding);
     }
 
     @Override
-    public void noted(String note) {
+    public void onNote(String note) {
         notes.add(note);
     }
 }

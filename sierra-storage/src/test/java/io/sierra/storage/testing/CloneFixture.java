@@ -69,7 +69,7 @@ public final class CloneFixture implements AutoCloseable {
                     .isInstanceOf(AppendResult.Appended.class);
             appendToEachPartition("x".repeat(payloadBytes));
             for (Bucket bucket : store.engine().buckets()) {
-                bucket.store().endSegmentSoon(bucket.store().segments() - 1);
+                bucket.store().requestSegmentRoll(bucket.store().segmentCount() - 1);
             }
             maintain();
         }
@@ -93,9 +93,9 @@ public final class CloneFixture implements AutoCloseable {
         for (int i = 0; i < 4; i++) {
             now = now.plus(Duration.ofDays(1));
             for (Bucket bucket : store.engine().buckets()) {
-                BucketReopener reopening = bucket.reopening();
+                BucketReopener reopening = bucket.pendingReopener();
                 if (reopening != null) {
-                    var _ = reopening.advance();
+                    var _ = reopening.tryReopen();
                 }
                 bucket.store().runMaintenance();
             }
@@ -105,14 +105,14 @@ public final class CloneFixture implements AutoCloseable {
 
     /** Moves the sealed segments to cold storage in a mounted directory. */
     public void archiveTo(String directory) throws IOException {
-        device.outside(directory).create(ColdStorageRoot.MARKER).close();
+        device.openExternalDirectory(directory).create(ColdStorageRoot.MARKER).close();
         new Archiver(
                         store.engine(),
                         device,
                         new ArchiveOptions(directory, Duration.ZERO),
                         () -> now,
                         new ArchiveGracePeriod(Duration.ZERO, System::nanoTime))
-                .moveWhatIsDue();
+                .archiveDueSegments();
     }
 
     /** Returns the file offset of the last append in a segment of bucket 0. */

@@ -79,7 +79,7 @@ public final class CompressionFixture implements AutoCloseable {
             append("last", "of its segment");
             store.engine()
                     .bucket(0)
-                    .endSegmentSoon(store.engine().bucket(0).status().segments() - 1);
+                    .requestSegmentRoll(store.engine().bucket(0).status().segments() - 1);
             maintain();
         }
     }
@@ -106,15 +106,15 @@ public final class CompressionFixture implements AutoCloseable {
 
     public static boolean isCompressed(Device device, int segment) throws IOException {
         try (DeviceFile file = device.openForReading(TestStore.dataFile(segment))) {
-            return file.compression() != null;
+            return file.compressedSegment() != null;
         }
     }
 
     /** Returns the physical bytes of the first segment. */
     public static byte[] storedBytes(Device device) throws IOException {
         try (DeviceFile file = device.openForReading(FIRST)) {
-            ByteBuffer bytes = ByteBuffer.allocate((int) file.stored().size());
-            file.stored().read(bytes, 0);
+            ByteBuffer bytes = ByteBuffer.allocate((int) file.physicalFile().size());
+            file.physicalFile().read(bytes, 0);
             return bytes.array();
         }
     }

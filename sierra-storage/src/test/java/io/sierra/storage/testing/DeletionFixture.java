@@ -92,7 +92,7 @@ public final class DeletionFixture implements AutoCloseable {
 
     public void trim(String stream, long before) throws IOException {
         give(
-                ExpiryTombstoneFactory.trim(
+                ExpiryTombstoneFactory.createTrim(
                         store.engine().reader(),
                         0,
                         StreamId.of(stream),
@@ -105,13 +105,13 @@ public final class DeletionFixture implements AutoCloseable {
 
     public void trimAll(String stream) throws IOException {
         give(
-                ExpiryTombstoneFactory.trimAll(
+                ExpiryTombstoneFactory.createTrimAll(
                         store.engine().reader(), 0, StreamId.of(stream), KEY, end(), null, null));
     }
 
     public void erase(String stream, long version) throws IOException {
         give(
-                NewTombstone.of(
+                NewTombstone.createErasure(
                         store.engine().reader(),
                         0,
                         StreamId.of(stream),
@@ -127,7 +127,7 @@ public final class DeletionFixture implements AutoCloseable {
     public void eraseAsBefore(String stream, long version) throws IOException {
         NewTombstone order =
                 Objects.requireNonNull(
-                        NewTombstone.of(
+                        NewTombstone.createErasure(
                                 store.engine().reader(),
                                 0,
                                 StreamId.of(stream),
@@ -140,17 +140,17 @@ public final class DeletionFixture implements AutoCloseable {
         Tombstone erasure =
                 Objects.requireNonNull(Tombstone.parse(0, 0, 0, 0, order.event().payload()));
         append(
-                Tombstone.keyOf(0),
+                Tombstone.partitionKeyOf(0),
                 List.of(
                         NewEvent.of(
                                 Tombstone.STREAM.toString(),
                                 Tombstone.EVENT_NAME,
-                                TombstonePayload.write(erasure, KEY, null))));
+                                TombstonePayload.encode(erasure, KEY, null))));
     }
 
     public void erase(String stream, long first, long last) throws IOException {
         give(
-                NewTombstone.includingTrimmed(
+                NewTombstone.createErasureIncludingTrimmed(
                         store.engine().reader(),
                         0,
                         StreamId.of(stream),
@@ -163,14 +163,14 @@ public final class DeletionFixture implements AutoCloseable {
     }
 
     private void give(@Nullable NewTombstone order) throws IOException {
-        append(Tombstone.keyOf(0), List.of(Objects.requireNonNull(order).event()));
+        append(Tombstone.partitionKeyOf(0), List.of(Objects.requireNonNull(order).event()));
     }
 
     /** Expires all current events of the streams with the prefix. */
     public void expire(String prefix) throws IOException {
         append(
-                Tombstone.keyOf(0),
-                List.of(ExpiryTombstoneFactory.prefix(0, prefix, List.of(), 0, end())));
+                Tombstone.partitionKeyOf(0),
+                List.of(ExpiryTombstoneFactory.createPrefixExpiry(0, prefix, List.of(), 0, end())));
     }
 
     /** Makes all tombstones due, and compacts as far as the disk allows. */
@@ -220,7 +220,9 @@ public final class DeletionFixture implements AutoCloseable {
     }
 
     public long generationStart(String stream) throws IOException {
-        return store.engine().reader().generationStart(StreamId.of(stream), KEY, Long.MAX_VALUE);
+        return store.engine()
+                .reader()
+                .generationStartVersion(StreamId.of(stream), KEY, Long.MAX_VALUE);
     }
 
     /** Everything that readers can observe about the streams. */

@@ -78,11 +78,11 @@ public final class DiskContentSearcher {
     /** For a compressed file, returns the decoded bytes and then the stored bytes. */
     private static byte[] contentsOf(Device device, String path) throws IOException {
         try (DeviceFile file = device.openForReading(path)) {
-            long storedBytes = file.compression() == null ? 0 : file.stored().size();
+            long storedBytes = file.compressedSegment() == null ? 0 : file.physicalFile().size();
             ByteBuffer bytes = ByteBuffer.allocate((int) (file.size() + storedBytes));
             file.read(bytes, 0);
             if (storedBytes > 0) {
-                file.stored().read(bytes, 0);
+                file.physicalFile().read(bytes, 0);
             }
             return bytes.array();
         }

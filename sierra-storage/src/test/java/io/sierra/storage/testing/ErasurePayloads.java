@@ -29,6 +29,6 @@ public final class ErasurePayloads {
                         firstSequence,
                         lastSequence,
                         /* expiry= */ null);
-        return TombstonePayload.write(tombstone, key, /* user= */ null);
+        return TombstonePayload.encode(tombstone, key, /* user= */ null);
     }
 }

@@ -105,18 +105,18 @@ public abstract class EventErasureTestBase {
     }
 
     /** Corrupts the header or body of the frame in the first segment that contains the text. */
-    protected void damageFrameWith(String text, boolean isInHeader) throws IOException {
+    protected void corruptFrameWith(String text, boolean isInHeader) throws IOException {
         String file = new SegmentId(0, 0, 0).dataFile();
         int at = new String(AtomicFile.read(disk, file), ISO_8859_1).indexOf(text);
         long start = 0;
         try (StoreFiles files = StoreFiles.open(disk);
                 ValidFrameFinder search =
                         new ValidFrameFinder(
-                                new SegmentId(0, 0, SegmentId.saltOf(files.meta().storeId())),
+                                new SegmentId(0, 0, SegmentId.saltOf(files.metadata().storeId())),
                                 disk.openForReading(file))) {
-            for (long next = search.nextValid(0);
+            for (long next = search.nextValidOffset(0);
                     next >= 0 && next < at;
-                    next = search.nextValid(next + 8)) {
+                    next = search.nextValidOffset(next + 8)) {
                 start = next;
             }
         }

@@ -147,9 +147,9 @@ public final class ExpiryFixture implements AutoCloseable {
         long end = store.engine().reader().watermark(partitionId) - newest;
         assertThat(
                         store.append(
-                                Tombstone.keyOf(partitionId),
+                                Tombstone.partitionKeyOf(partitionId),
                                 List.of(
-                                        ExpiryTombstoneFactory.prefix(
+                                        ExpiryTombstoneFactory.createPrefixExpiry(
                                                 partitionId, prefix, List.of(), 0, end))))
                 .isInstanceOf(AppendResult.Appended.class);
         forget(event ->
@@ -206,8 +206,9 @@ public final class ExpiryFixture implements AutoCloseable {
         EventCountAccumulator tally = new EventCountAccumulator();
         tally.add(events.stream().map(LiveEvent::stream).distinct().count(), events.size());
         for (LiveEvent event : events) {
-            if (by == EventGrouping.NAME) tally.addName(TestEventFactory.utf8(event.name), 1);
-            if (by == EventGrouping.DAY) tally.addDay(event.day, 1);
+            if (by == EventGrouping.NAME)
+                tally.addCountForName(TestEventFactory.utf8(event.name), 1);
+            if (by == EventGrouping.DAY) tally.addCountForDay(event.day, 1);
         }
         return tally.counts();
     }

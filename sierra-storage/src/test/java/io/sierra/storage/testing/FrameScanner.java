@@ -64,7 +64,7 @@ public final class FrameScanner {
                                         reader.nextFileOffset(),
                                         reader.kind(),
                                         reader.partitionId(),
-                                        reader.durableEnd())));
+                                        reader.durableEndOffset())));
         return frames;
     }
 
@@ -77,7 +77,7 @@ public final class FrameScanner {
             long offset = SegmentHeader.LENGTH_BYTES;
             while (offset + ALIGNMENT_BYTES <= data.byteSize()) {
                 if (data.get(ValueLayout.JAVA_LONG_UNALIGNED, offset) != 0
-                        && reader.look(offset) == Verdict.VALID) {
+                        && reader.validateAt(offset) == Verdict.VALID) {
                     visitor.accept(reader);
                     offset = reader.nextFileOffset();
                 } else {

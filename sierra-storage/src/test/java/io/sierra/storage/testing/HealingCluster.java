@@ -43,11 +43,13 @@ public final class HealingCluster implements AutoCloseable {
 
     public void elect(int partitionId) throws IOException {
         term += 1_024;
-        assertThat(leader.logs().promise(partitionId, term)).isTrue();
-        followers.forEach(node -> assertThat(node.logs().promise(partitionId, term)).isTrue());
+        assertThat(leader.logs().promiseTerm(partitionId, term)).isTrue();
+        followers.forEach(node -> assertThat(node.logs().promiseTerm(partitionId, term)).isTrue());
         replicate(
                 Objects.requireNonNull(
-                        leader.logs().add(partitionId, FrameKind.TERM_START, term, new byte[0])));
+                        leader.logs()
+                                .appendControlEntry(
+                                        partitionId, FrameKind.TERM_START, term, new byte[0])));
         commit(partitionId);
     }
 
@@ -64,10 +66,10 @@ public final class HealingCluster implements AutoCloseable {
     }
 
     public void stage(int partitionId, PartitionKey key, List<NewEvent> events) {
-        leader.bucket().onAppended(this::replicate);
+        leader.bucket().setAppendListener(this::replicate);
         assertThat(
                         leader.bucket()
-                                .stage(
+                                .stageAppend(
                                         key,
                                         events,
                                         leader.logs().lastTerm(partitionId),
@@ -89,10 +91,10 @@ public final class HealingCluster implements AutoCloseable {
     /** Gives a node an entry that no other node gets, as a deposed leader has. */
     public static void appendUncommitted(HealingNode node, int partitionId, String payload)
             throws IOException {
-        node.bucket().forgetAppends(partitionId);
+        node.bucket().clearAppendCaches(partitionId);
         assertThat(
                         node.bucket()
-                                .stage(
+                                .stageAppend(
                                         TestStore.key(partitionId),
                                         List.of(TestEventFactory.event("deposed", payload)),
                                         node.logs().lastTerm(partitionId),
@@ -140,7 +142,7 @@ public final class HealingCluster implements AutoCloseable {
         for (int id = 0; id < HealingNode.PARTITIONS; id++) {
             append(
                     id,
-                    NewTombstone.of(
+                    NewTombstone.createErasure(
                             reader,
                             id,
                             StreamId.of(STREAMS.get(1) + id),
@@ -156,7 +158,7 @@ public final class HealingCluster implements AutoCloseable {
                                     StreamId.of(STREAMS.get(2) + id),
                                     TestStore.key(id),
                                     /* id= */ null)
-                            .all(reader, id, reader.watermark(id), /* user= */ null));
+                            .createTrimAll(reader, id, reader.watermark(id), /* user= */ null));
         }
         persistCommits();
     }
@@ -170,7 +172,7 @@ public final class HealingCluster implements AutoCloseable {
 
     public void persistCommits() throws IOException {
         for (HealingNode node : List.of(leader, follower, third)) {
-            node.bucket().noteDurableEnd();
+            node.bucket().writeDurableEndMarker();
             node.settle();
         }
     }

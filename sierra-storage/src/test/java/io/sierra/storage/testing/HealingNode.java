@@ -124,17 +124,17 @@ public final class HealingNode implements AutoCloseable {
     public void sync() throws IOException {
         bucket().write();
         bucket().sync();
-        bucket().drainStaged((_, _) -> {});
+        bucket().drainStagedLogEnds((_, _) -> {});
     }
 
     public void commit(int partitionId) throws IOException {
         sync();
-        bucket().confirm(partitionId, bucket().lastLogIndex(partitionId));
+        bucket().commit(partitionId, bucket().lastLogIndex(partitionId));
         bucket().endBatch();
     }
 
     public void seal() throws IOException {
-        bucket().endSegmentSoon(bucket().segments() - 1);
+        bucket().requestSegmentRoll(bucket().segmentCount() - 1);
         bucket().runMaintenance();
         settle();
     }
@@ -160,7 +160,7 @@ public final class HealingNode implements AutoCloseable {
     }
 
     public void moveToColdStorage() {
-        newArchiver(() -> {}).moveWhatIsDue();
+        newArchiver(() -> {}).archiveDueSegments();
     }
 
     /** Returns an archiver that runs an action whenever it starts to access cold storage. */
@@ -226,7 +226,7 @@ public final class HealingNode implements AutoCloseable {
     /** Flips a byte of a text, and reports the segment. */
     public void corrupt(int segment, String text) throws IOException {
         flip(segment, offsetOf(segment, text));
-        store.engine().healer().suspect(0, segment);
+        store.engine().healer().scheduleCheck(0, segment);
     }
 
     // ---- Healing
@@ -241,7 +241,7 @@ public final class HealingNode implements AutoCloseable {
                 }
 
                 @Override
-                public boolean lackQuorum(int partitionId) {
+                public boolean isQuorumUnavailable(int partitionId) {
                     return !hasQuorum;
                 }
 
@@ -251,7 +251,7 @@ public final class HealingNode implements AutoCloseable {
                             || (cutOffByFile != null && disk.exists(cutOffByFile))) {
                         throw new IOException("not reachable");
                     }
-                    return peers.get(node).donor.supply(request);
+                    return peers.get(node).donor.handleFetch(request);
                 }
             };
 
@@ -280,9 +280,9 @@ public final class HealingNode implements AutoCloseable {
                                         () -> nowMillis,
                                         _ -> {},
                                         () -> false));
-        BucketReopener reopening = store.engine().buckets().getFirst().reopening();
+        BucketReopener reopening = store.engine().buckets().getFirst().pendingReopener();
         if (reopening != null) {
-            var _ = reopening.advance();
+            var _ = reopening.tryReopen();
         }
         if (bucket().failure() == null && device.faults().isRunning()) {
             bucket().runMaintenance();

@@ -27,7 +27,7 @@ public final class IndexCorrupter {
             String file = files.get(random.nextInt(files.size()));
             String other = files.get(random.nextInt(files.size()));
             if (disk.exists(file)) {
-                done.add(damage(disk, file, other));
+                done.add(corruptFile(disk, file, other));
             }
         }
         return done;
@@ -40,7 +40,7 @@ public final class IndexCorrupter {
         }
     }
 
-    private String damage(MemoryDevice disk, String file, String other) throws IOException {
+    private String corruptFile(MemoryDevice disk, String file, String other) throws IOException {
         return switch (random.nextInt(5)) {
             case 0 -> {
                 disk.delete(file);

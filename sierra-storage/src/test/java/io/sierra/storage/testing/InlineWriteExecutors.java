@@ -16,7 +16,7 @@ import java.util.concurrent.Executor;
  * EventStore#append} with direct calls to a bucket.
  */
 public final class InlineWriteExecutors implements BackgroundExecutors {
-    private final BackgroundExecutors threads = BackgroundExecutors.threads();
+    private final BackgroundExecutors threads = BackgroundExecutors.withDedicatedThreads();
     private final long startNanos = System.nanoTime();
     private Runnable handOver = () -> {};
 
@@ -32,14 +32,14 @@ public final class InlineWriteExecutors implements BackgroundExecutors {
                                 .buckets()
                                 .get(store.partitioning().bucketOf(id))
                                 .watermark(id)
-                                .handOver();
+                                .releaseOwnership();
                     }
                 };
         return store;
     }
 
     @Override
-    public List<Thread> threadsFor(List<BucketAgent> agents) {
+    public List<Thread> newThreadsFor(List<BucketAgent> agents) {
         return List.of();
     }
 
@@ -51,13 +51,13 @@ public final class InlineWriteExecutors implements BackgroundExecutors {
     }
 
     @Override
-    public Executor allocation() {
-        return threads.allocation();
+    public Executor preallocationExecutor() {
+        return threads.preallocationExecutor();
     }
 
     @Override
-    public IndexOptions indexes() {
-        return threads.indexes();
+    public IndexOptions indexOptions() {
+        return threads.indexOptions();
     }
 
     @Override

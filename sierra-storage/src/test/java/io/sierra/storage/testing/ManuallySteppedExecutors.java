@@ -34,7 +34,7 @@ public final class ManuallySteppedExecutors implements BackgroundExecutors {
     }
 
     @Override
-    public Executor allocation() {
+    public Executor preallocationExecutor() {
         return isAllocating ? allocation : _ -> {};
     }
 
@@ -44,7 +44,7 @@ public final class ManuallySteppedExecutors implements BackgroundExecutors {
     }
 
     @Override
-    public IndexOptions indexes() {
+    public IndexOptions indexOptions() {
         return indexes;
     }
 
@@ -90,7 +90,7 @@ public final class ManuallySteppedExecutors implements BackgroundExecutors {
     }
 
     @Override
-    public List<Thread> threadsFor(List<BucketAgent> agents) {
+    public List<Thread> newThreadsFor(List<BucketAgent> agents) {
         return List.of();
     }
 
@@ -99,7 +99,7 @@ public final class ManuallySteppedExecutors implements BackgroundExecutors {
     public void runInline(BucketAgent agent) {
         do {
             agent.doWork(startNanos);
-        } while (agent.waitsForArchive());
+        } while (agent.isWaitingForColdStorage());
     }
 
     @Override

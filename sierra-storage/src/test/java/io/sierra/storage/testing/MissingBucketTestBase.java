@@ -43,8 +43,8 @@ public abstract class MissingBucketTestBase {
             assertThat(store.tryAppend(1, "rejected"))
                     .isInstanceOfSatisfying(
                             AppendResult.Refused.class,
-                            refused ->
-                                    assertThat(refused.failure())
+                            rejected ->
+                                    assertThat(rejected.failure())
                                             .isInstanceOf(Failure.PartitionFailed.class));
         }
     }

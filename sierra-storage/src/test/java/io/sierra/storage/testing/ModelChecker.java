@@ -51,8 +51,8 @@ public final class ModelChecker {
     public void adoptAndCheck() throws IOException {
         Map<Integer, Integer> survivors = new HashMap<>();
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
-            String damage = damageOf(id);
-            if (damage != null) {
+            String corruption = corruptionOf(id);
+            if (corruption != null) {
                 model.lose(id);
             } else {
                 assertThat(model.isLost(id)).as("corruption record of %d is cleared", id).isFalse();
@@ -92,8 +92,8 @@ public final class ModelChecker {
     /** Checks that all reads return exactly the acknowledged events. */
     public void checkAll() throws IOException {
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
-            String damage = damageOf(id);
-            if (damage != null) {
+            String corruption = corruptionOf(id);
+            if (corruption != null) {
                 model.lose(id);
                 checkOutOfService(id);
             } else if (model.isConcerned(id)) {
@@ -112,7 +112,7 @@ public final class ModelChecker {
         long[] ends = new long[count];
         Map<String, Long> expected = new TreeMap<>();
         for (int id = 0; id < count; id++) {
-            if (damageOf(id) == null && !model.isConcerned(id)) {
+            if (corruptionOf(id) == null && !model.isConcerned(id)) {
                 ends[id] = store.engine().reader().watermark(id);
                 model.liveOf(model.eventsIn(id))
                         .forEach(event -> expected.put(nameOf(event), event.streamVersion()));
@@ -179,7 +179,7 @@ public final class ModelChecker {
 
     private void noteLosses() {
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
-            if (damageOf(id) != null) {
+            if (corruptionOf(id) != null) {
                 model.lose(id);
             }
         }
@@ -275,7 +275,7 @@ public final class ModelChecker {
                 .isEqualTo(expected.size() - 1);
         int partitionId = expected.getFirst().partitionId();
         if (model.hasExpired(partitionId)) {
-            assertThat(reader.generationStart(streamId, key, Long.MAX_VALUE))
+            assertThat(reader.generationStartVersion(streamId, key, Long.MAX_VALUE))
                     .as("generation start of %s", streamId)
                     .isEqualTo(model.generationStartOf(partitionId, streamId));
         }
@@ -375,23 +375,23 @@ public final class ModelChecker {
     private void checkConcerned(int partitionId) throws IOException {
         List<StoredEvent> expected = model.eventsIn(partitionId);
         List<StoredEvent> found = new ArrayList<>();
-        IOException refusal = scanConcerned(partitionId, found);
-        if (refusal == null) {
+        IOException rejection = scanConcerned(partitionId, found);
+        if (rejection == null) {
             assertThat(model.isRotten(partitionId))
                     .as("corrupt partition %d can be read completely", partitionId)
                     .isFalse();
             requireEqual(found, model.liveOf(expected), "concerned partition " + partitionId);
         } else {
             requirePrefix(found, model.liveOf(expected), "concerned partition " + partitionId);
-            assertReportsCorruption(refusal, "data.evts|offline");
+            assertReportsCorruption(rejection, "data.evts|offline");
         }
         for (StoredEvent event : expected) {
             if (random.nextInt(3) == 0) {
-                checkIdOrRefused(event);
+                checkIdOrRejected(event);
             }
         }
         for (List<StoredEvent> stream : byStream(expected)) {
-            if (damageOf(partitionId) != null) {
+            if (corruptionOf(partitionId) != null) {
                 return; // the next check treats it as offline
             }
             try {
@@ -402,9 +402,9 @@ public final class ModelChecker {
         }
     }
 
-    private void checkIdOrRefused(StoredEvent event) throws IOException {
+    private void checkIdOrRejected(StoredEvent event) throws IOException {
         try {
-            if (damageOf(event.partitionId()) == null) {
+            if (corruptionOf(event.partitionId()) == null) {
                 checkId(event);
             }
         } catch (IOException e) {
@@ -430,9 +430,9 @@ public final class ModelChecker {
     }
 
     private void checkOutOfService(int partitionId) throws IOException {
-        IOException refusal = scanConcerned(partitionId, new ArrayList<>());
-        assertThat(refusal).as("scan of corrupt partition %d", partitionId).isNotNull();
-        assertThat(refusal).hasMessageContaining("partition " + partitionId + " is offline");
+        IOException rejection = scanConcerned(partitionId, new ArrayList<>());
+        assertThat(rejection).as("scan of corrupt partition %d", partitionId).isNotNull();
+        assertThat(rejection).hasMessageContaining("partition " + partitionId + " is offline");
         List<StoredEvent> before = new ArrayList<>();
         EventReader reader = store.engine().reader();
         try {
@@ -445,7 +445,7 @@ public final class ModelChecker {
                     into(before));
         } catch (PartitionFailedException e) {
             assertThat(e.partitionId()).isEqualTo(partitionId);
-            assertThat(e.reason()).isEqualTo(damageOf(partitionId));
+            assertThat(e.reason()).isEqualTo(corruptionOf(partitionId));
         } catch (IOException e) {
             assertReportsCorruption(e, "data.evts|no sequence|lacks number");
         }
@@ -467,10 +467,10 @@ public final class ModelChecker {
         }
     }
 
-    private @Nullable String damageOf(int partitionId) {
+    private @Nullable String corruptionOf(int partitionId) {
         return store.engine()
                 .bucket(store.partitioning().bucketOf(partitionId))
-                .damageOf(partitionId);
+                .corruptionOf(partitionId);
     }
 
     private static void requirePrefix(

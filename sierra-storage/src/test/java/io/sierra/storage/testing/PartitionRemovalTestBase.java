@@ -46,8 +46,8 @@ public abstract class PartitionRemovalTestBase {
     @BeforeEach
     protected void fill() throws IOException {
         open();
-        assertThat(logs().promise(KEPT, TERM) && logs().promise(MOVED, TERM)).isTrue();
-        logs().add(MOVED, FrameKind.CONFIGURATION, TERM, new byte[] {1, 2, 3});
+        assertThat(logs().promiseTerm(KEPT, TERM) && logs().promiseTerm(MOVED, TERM)).isTrue();
+        logs().appendControlEntry(MOVED, FrameKind.CONFIGURATION, TERM, new byte[] {1, 2, 3});
         while (bucket().status().segments() < 2) {
             kept.add(append(KEPT, "kept-" + kept.size() + "x".repeat(8_000)));
             moved.add(append(MOVED, "moved-" + moved.size() + "x".repeat(8_000)));
@@ -85,7 +85,7 @@ public abstract class PartitionRemovalTestBase {
     }
 
     protected void stage(PartitionKey key, NewEvent event) {
-        assertThat(bucket().stage(key, List.of(event), TERM, 0))
+        assertThat(bucket().stageAppend(key, List.of(event), TERM, 0))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
@@ -98,15 +98,16 @@ public abstract class PartitionRemovalTestBase {
     protected void commit(int partitionId) throws IOException {
         bucket().write();
         bucket().sync();
-        bucket().confirm(partitionId, bucket().lastLogIndex(partitionId));
+        bucket().commit(partitionId, bucket().lastLogIndex(partitionId));
         bucket().endBatch();
     }
 
     /** Starts the removal, and runs its first round. */
     protected PartitionRemoval start() {
-        store.engine().buckets().getFirst().startRemoval(Set.of(MOVED));
+        store.engine().buckets().getFirst().startPartitionRemoval(Set.of(MOVED));
         PartitionRemoval removal =
-                Objects.requireNonNull(store.engine().buckets().getFirst().removal());
+                Objects.requireNonNull(
+                        store.engine().buckets().getFirst().activePartitionRemoval());
         step(removal);
         return removal;
     }
@@ -134,7 +135,7 @@ public abstract class PartitionRemovalTestBase {
     protected void eraseKept() throws IOException {
         NewTombstone tombstone =
                 Objects.requireNonNull(
-                        NewTombstone.of(
+                        NewTombstone.createErasure(
                                 store.engine().reader(),
                                 KEPT,
                                 StreamId.of("stream-0"),

@@ -46,7 +46,7 @@ public final class RandomTombstoneGenerator {
         long before = isAll ? stream.size() : random.nextInt(stream.size() + 2);
         NewTombstone order =
                 isAll
-                        ? ExpiryTombstoneFactory.trimAll(
+                        ? ExpiryTombstoneFactory.createTrimAll(
                                 reader,
                                 partitionId,
                                 id,
@@ -54,7 +54,7 @@ public final class RandomTombstoneGenerator {
                                 watermark,
                                 /* id= */ null,
                                 /* user= */ null)
-                        : ExpiryTombstoneFactory.trim(
+                        : ExpiryTombstoneFactory.createTrim(
                                 reader,
                                 partitionId,
                                 id,
@@ -63,7 +63,7 @@ public final class RandomTombstoneGenerator {
                                 before,
                                 /* id= */ null,
                                 /* user= */ null);
-        assertThat(order == null ? 0 : order.events())
+        assertThat(order == null ? 0 : order.eventCount())
                 .as("events of %s before %d", name, before)
                 .isEqualTo(
                         model.liveOf(stream).stream()
@@ -87,7 +87,7 @@ public final class RandomTombstoneGenerator {
         long end = random.nextLong(first, events + 1L);
         return end == first
                 ? null
-                : ExpiryTombstoneFactory.prefix(
+                : ExpiryTombstoneFactory.createPrefixExpiry(
                         partitionId, rule.prefix(), rule.except(), first, end);
     }
 }

@@ -72,8 +72,8 @@ public final class RestoreModel {
         if (erasure != null && erasure.expiry() != null) {
             PartitionKey key =
                     erasure.expiry() instanceof Expiry.Trim
-                            ? Tombstone.keyIn(payload)
-                            : Tombstone.keyOf(partitionId);
+                            ? Tombstone.parsePartitionKey(payload)
+                            : Tombstone.partitionKeyOf(partitionId);
             tombstones.add(
                     new ModelTombstone(
                             erasure, key, isLater, TrimTombstoneMetadata.parse(payload).isByAge()));
@@ -112,7 +112,7 @@ public final class RestoreModel {
             return StoreModel.expires(erasure, event);
         }
         boolean isOfDeleted =
-                erasure.endsLife()
+                erasure.deletesStream()
                         && event.streamId().equals(erasure.streamId() + "~")
                         && isInBackup(erasure.streamId().toString(), tombstone.key);
         return event.partitionKey().equals(tombstone.key)

@@ -337,7 +337,8 @@ public final class StoreModel {
     /** Returns the first version of the stream's current generation. */
     long generationStartOf(int partitionId, StreamId stream) {
         return tombstonesIn(partitionId).stream()
-                .filter(tombstone -> tombstone.endsLife() && tombstone.streamId().equals(stream))
+                .filter(tombstone ->
+                        tombstone.deletesStream() && tombstone.streamId().equals(stream))
                 .mapToLong(tombstone -> tombstone.lastVersion() + 1)
                 .max()
                 .orElse(0);
@@ -469,7 +470,7 @@ public final class StoreModel {
         return segmentSizeBytes
                 - SegmentHeader.LENGTH_BYTES
                 - FrameEncoder.lengthOfCheckpoint(inBucket)
-                - FrameEncoder.lengthOfEmpty();
+                - FrameEncoder.lengthOfEmptyFrame();
     }
 
     private @Nullable AppendResult answerToRepeat(

@@ -116,7 +116,7 @@ public final class TestStore implements AutoCloseable {
     public void writeUnsynced(int partitionId, String... payloads) throws IOException {
         for (String payload : payloads) {
             AppendResult result =
-                    bucket().stage(
+                    bucket().stageAppend(
                                     key(partitionId),
                                     List.of(event(partitionId, payload)),
                                     BucketStore.ALONE_TERM,
@@ -127,15 +127,15 @@ public final class TestStore implements AutoCloseable {
     }
 
     /** Writes, syncs and commits the staged appends, as the end of a batch does. */
-    public void confirm() throws IOException {
+    public void commit() throws IOException {
         bucket().write();
         bucket().sync();
-        confirmUnsynced();
+        commitUnsynced();
     }
 
     /** Commits the written appends without a sync, as a lazy sync policy does. */
-    public void confirmUnsynced() {
-        bucket().drainStaged(bucket()::confirm);
+    public void commitUnsynced() {
+        bucket().drainStagedLogEnds(bucket()::commit);
         bucket().endBatch();
     }
 
@@ -326,12 +326,12 @@ public final class TestStore implements AutoCloseable {
     }
 
     public void assertOffline(int partitionId) {
-        assertThat(bucket().damageOf(partitionId)).isNotNull();
+        assertThat(bucket().corruptionOf(partitionId)).isNotNull();
         assertThat(tryAppend(partitionId, "refused"))
                 .isInstanceOfSatisfying(
                         AppendResult.Refused.class,
-                        refused ->
-                                assertThat(refused.failure())
+                        rejected ->
+                                assertThat(rejected.failure())
                                         .isInstanceOf(Failure.PartitionFailed.class));
         assertThatThrownBy(() -> payloads(partitionId))
                 .isInstanceOf(IOException.class)
@@ -342,14 +342,14 @@ public final class TestStore implements AutoCloseable {
     public static Map<Integer, String> reindex(Device device) throws IOException {
         StoreFiles files = StoreFiles.open(device);
         try (BucketReindexer reindex =
-                new BucketReindexer(device, files.meta().storeId(), 0, files.partitionIds(0))) {
+                new BucketReindexer(device, files.metadata().storeId(), 0, files.partitionIds(0))) {
             for (SegmentFile segment : files.segments(0)) {
                 if (segment.kind() == SegmentFile.Kind.SEALED) {
                     reindex.rebuild(segment.id().segmentNumber());
                 }
             }
             reindex.finish();
-            return reindex.damages();
+            return reindex.corruptionByPartition();
         }
     }
 

@@ -52,7 +52,7 @@ public final class TombstoneFixture implements AutoCloseable {
             TombstoneFixture replica = new TombstoneFixture(this, budgetBytes, (_, _) -> 0);
             replica.store.engine().addFeature(FormatFeatures.REPLICAS);
             replica.store.engine().addFeature(FormatFeatures.EXPIRED);
-            replica.bucket.confirm(0, replica.bucket.lastLogIndex(0));
+            replica.bucket.commit(0, replica.bucket.lastLogIndex(0));
             return replica;
         }
     }
@@ -94,9 +94,9 @@ public final class TombstoneFixture implements AutoCloseable {
             long sequence = stage(key, TestEventFactory.event(cart.toString(), "secret"));
             Expiry all = new Expiry.Trim(/* isAll= */ true, /* snapshotsEnd= */ 0);
             Tombstone trim = new Tombstone(0, 0, 0, 0, cart, 0, 0, sequence, sequence, all);
-            byte[] payload = TombstonePayload.write(trim, key, /* user= */ null);
+            byte[] payload = TombstonePayload.encode(trim, key, /* user= */ null);
             stage(
-                    Tombstone.keyOf(0),
+                    Tombstone.partitionKeyOf(0),
                     NewEvent.of(Tombstone.STREAM.toString(), trim.eventName(), payload));
             if (number % BATCH == 0) {
                 commit();
@@ -106,7 +106,7 @@ public final class TombstoneFixture implements AutoCloseable {
     }
 
     private long stage(PartitionKey key, NewEvent event) {
-        AppendResult result = bucket.stage(key, List.of(event), /* term= */ 1, clock.get());
+        AppendResult result = bucket.stageAppend(key, List.of(event), /* term= */ 1, clock.get());
         assertThat(result).isInstanceOf(AppendResult.Appended.class);
         return ((AppendResult.Appended) result).firstPartitionSequence();
     }
@@ -125,7 +125,7 @@ public final class TombstoneFixture implements AutoCloseable {
     private void commit() throws IOException {
         bucket.write();
         bucket.sync();
-        bucket.drainStaged(bucket::confirm);
+        bucket.drainStagedLogEnds(bucket::commit);
         bucket.endBatch();
         settle();
     }
@@ -152,14 +152,14 @@ public final class TombstoneFixture implements AutoCloseable {
 
     /** Compacts until no tombstone is in effect. */
     public void compactAll() throws IOException {
-        for (int round = 0; bucket.hasErasures(); round++) {
+        for (int round = 0; bucket.hasPendingTombstones(); round++) {
             assertThat(round).as("%s", store.eraseStatus(null)).isLessThan(5_000);
             pass(HOUR);
         }
     }
 
     public int tombstonesInHeap() {
-        return bucket.reader().erasures().count();
+        return bucket.reader().pendingTombstones().inMemoryCount();
     }
 
     public int pending() {

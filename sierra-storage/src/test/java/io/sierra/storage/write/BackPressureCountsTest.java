@@ -42,15 +42,16 @@ final class BackPressureCountsTest {
     @SystemTest
     void trimRejectedByTombstoneBacklog_incrementsTheTombstoneCounter() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
-            NewEvent tombstone = ExpiryTombstoneFactory.prefix(0, "stream", List.of(), 0, 1);
+            NewEvent tombstone =
+                    ExpiryTombstoneFactory.createPrefixExpiry(0, "stream", List.of(), 0, 1);
             for (int i = 0; i < 90_000; i++) {
                 fixture.store
                         .engine()
                         .bucket(0)
-                        .applyAhead(0, i, 0, trimPayload(StreamId.of("stream-" + i)));
+                        .applyTombstoneEarly(0, i, 0, trimPayload(StreamId.of("stream-" + i)));
             }
 
-            assertThat(fixture.store.append(Tombstone.keyOf(0), List.of(tombstone)))
+            assertThat(fixture.store.append(Tombstone.partitionKeyOf(0), List.of(tombstone)))
                     .isEqualTo(REJECTED);
             assertCountedOnce(fixture.store, Cause.TOMBSTONES);
         }
@@ -59,12 +60,12 @@ final class BackPressureCountsTest {
     private static byte[] trimPayload(StreamId stream) {
         Expiry trim = new Expiry.Trim(/* isAll= */ false, /* snapshotsEnd= */ 0);
         Tombstone tombstone = new Tombstone(0, 0, 0, 0, stream, 0, 0, 0, 0, trim);
-        return TombstonePayload.write(tombstone, TestStore.key(0), /* user= */ null);
+        return TombstonePayload.encode(tombstone, TestStore.key(0), /* user= */ null);
     }
 
     private static void assertCountedOnce(EventStore store, Cause expected) {
         BackPressureCounts total = new BackPressureCounts();
-        total.add(store.engine().buckets().getFirst().backPressure());
+        total.add(store.engine().buckets().getFirst().backPressureCounts());
         for (Cause cause : Cause.values()) {
             assertThat(total.get(cause)).as("%s", cause).isEqualTo(cause == expected ? 1 : 0);
         }

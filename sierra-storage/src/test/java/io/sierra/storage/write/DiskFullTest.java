@@ -119,13 +119,13 @@ public final class DiskFullTest {
             disk.disk().setUsableBytes(0);
             fill(disk);
             for (int term = 1; term <= 200; term++) {
-                assertThat(disk.bucket().replicatedLogs().promise(0, term)).isTrue();
-                disk.confirm();
+                assertThat(disk.bucket().replicatedLogs().promiseTerm(0, term)).isTrue();
+                disk.commit();
             }
             disk.disk().setUsableBytes(LITTLE);
             disk.restart();
-            assertThat(disk.bucket().replicatedLogs().promised(0)).isEqualTo(200);
-            assertThat(disk.bucket().replicatedLogs().promise(0, 201)).isTrue();
+            assertThat(disk.bucket().replicatedLogs().promisedTerm(0)).isEqualTo(200);
+            assertThat(disk.bucket().replicatedLogs().promiseTerm(0, 201)).isTrue();
         }
     }
 
@@ -146,7 +146,7 @@ public final class DiskFullTest {
         try (TestStore disk = new TestStore(LARGE_SEGMENTS, MemoryDevice.copyingOnWrite())) {
             disk.append(0, "told");
             disk.disk().setUsableBytes(LITTLE);
-            assertThat(refusal(disk)).isInstanceOf(Failure.DiskFull.class);
+            assertThat(rejection(disk)).isInstanceOf(Failure.DiskFull.class);
             assertThat(disk.bucket().status().readOnly()).isEqualTo("disk full");
             disk.disk().setUsableBytes(PLENTY);
             disk.append(0, "room");
@@ -161,12 +161,12 @@ public final class DiskFullTest {
             TestStore disk, NewEvent event, long usableBytes) throws IOException {
         BucketStore bucket = disk.bucket();
         AppendResult staged =
-                bucket.stage(TestStore.key(0), List.of(event), BucketStore.ALONE_TERM, 0);
+                bucket.stageAppend(TestStore.key(0), List.of(event), BucketStore.ALONE_TERM, 0);
         assertThat(staged).isInstanceOf(AppendResult.Appended.class);
         disk.disk().setUsableBytes(usableBytes);
-        disk.confirm();
-        assertThat(bucket.waitsForRoom()).isTrue();
-        return bucket.answerWithoutRoom(staged);
+        disk.commit();
+        assertThat(bucket.isWaitingForDiskSpace()).isTrue();
+        return bucket.diskFullResult(staged);
     }
 
     @Test
@@ -179,8 +179,8 @@ public final class DiskFullTest {
 
             assertThat(disk.bucket().failure()).isNull();
             assertThat(disk.bucket().status().readOnly()).isEqualTo("disk full");
-            disk.bucket().noteDurableEnd();
-            assertThat(refusal(disk)).isInstanceOf(Failure.DiskFull.class);
+            disk.bucket().writeDurableEndMarker();
+            assertThat(rejection(disk)).isInstanceOf(Failure.DiskFull.class);
             assertThat(disk.store().append(TestStore.key(0), List.of(event))).isEqualTo(unknown);
             assertThat(disk.payloads(0)).containsExactly("told");
 
@@ -275,7 +275,7 @@ public final class DiskFullTest {
             }
             int events = disk.payloads(0).size();
             disk.append(0, "last");
-            disk.bucket().noteDurableEnd();
+            disk.bucket().writeDurableEndMarker();
             disk.kill();
             disk.startWithUsableBytes(0);
             assertThat(disk.payloads(0)).hasSize(events + 1).endsWith("last");
@@ -324,7 +324,7 @@ public final class DiskFullTest {
             disk.faults().failFrom(Operation.SET_SIZE, 1);
             requireAllocationFailed(disk, "SET_SIZE fails as told");
             disk.faults().setUsableBytes(LITTLE);
-            assertThat(refusal(disk)).isInstanceOf(Failure.DiskFull.class);
+            assertThat(rejection(disk)).isInstanceOf(Failure.DiskFull.class);
             disk.faults().heal();
             disk.append(0, "room");
             assertThat(disk.bucket().failure()).isNull();
@@ -350,11 +350,11 @@ public final class DiskFullTest {
     }
 
     private static void requireAllocationFailed(TestStore disk, String reason) {
-        Failure refusal = refusal(disk);
-        while (refusal == null) {
-            refusal = refusal(disk);
+        Failure rejection = rejection(disk);
+        while (rejection == null) {
+            rejection = rejection(disk);
         }
-        assertThat(refusal)
+        assertThat(rejection)
                 .isInstanceOfSatisfying(
                         Failure.AllocationFailed.class,
                         failed -> assertThat(failed.reason()).contains(reason));
@@ -383,13 +383,13 @@ public final class DiskFullTest {
     void failedIndexWrites_makeTheBucketReadOnlyUntilTheySucceed() throws IOException {
         try (TestStore disk = new TestStore(1)) {
             disk.faults().failAt(Operation.CREATE, "idx");
-            Failure refusal = fillUntilIndexesAreMissed(disk);
+            Failure rejection = fillUntilIndexesAreMissed(disk);
 
-            assertThat(refusal).isInstanceOf(Failure.IndexingFailed.class);
+            assertThat(rejection).isInstanceOf(Failure.IndexingFailed.class);
             assertThat(disk.bucket().status().readOnly()).contains("CREATE fails as told");
             assertThat(disk.bucket().failure()).isNull();
             disk.faults().setUsableBytes(LITTLE);
-            assertThat(refusal(disk)).isInstanceOf(Failure.DiskFull.class);
+            assertThat(rejection(disk)).isInstanceOf(Failure.DiskFull.class);
             int events = disk.payloads(0).size();
             disk.faults().heal();
             disk.awaitIndexes();
@@ -403,12 +403,12 @@ public final class DiskFullTest {
     private static Failure fillUntilIndexesAreMissed(TestStore disk) {
         Failure failure = null;
         while (failure == null || failure instanceof Failure.MailboxFull) {
-            failure = refusal(disk);
+            failure = rejection(disk);
         }
         return failure;
     }
 
-    private static @Nullable Failure refusal(TestStore disk) {
+    private static @Nullable Failure rejection(TestStore disk) {
         return disk.tryAppend(0, "x".repeat(50_000)) instanceof AppendResult.Refused(Failure why)
                 ? why
                 : null;

@@ -16,16 +16,18 @@ final class SegmentLengthsTest {
 
     @Test
     void largeHeap_keepsTheDefaultLimits() {
-        assertThat(SegmentSizeThresholds.DEFAULT.within(1L << 40, 4))
+        assertThat(SegmentSizeThresholds.DEFAULT.withMemoryLimit(1L << 40, 4))
                 .isEqualTo(SegmentSizeThresholds.DEFAULT);
     }
 
     @Test
     void smallHeap_isDividedAmongTheIndexesOfAllBuckets() {
         long bytes = 1_000L * INDEXES * BYTES_PER_EVENT;
-        assertThat(SegmentSizeThresholds.DEFAULT.within(bytes, 1).maxEvents()).isEqualTo(1_000);
-        assertThat(SegmentSizeThresholds.DEFAULT.within(bytes, 100).maxEvents()).isEqualTo(10);
-        assertThat(SegmentSizeThresholds.DEFAULT.within(1, 100).maxEvents()).isEqualTo(1);
+        assertThat(SegmentSizeThresholds.DEFAULT.withMemoryLimit(bytes, 1).maxEvents())
+                .isEqualTo(1_000);
+        assertThat(SegmentSizeThresholds.DEFAULT.withMemoryLimit(bytes, 100).maxEvents())
+                .isEqualTo(10);
+        assertThat(SegmentSizeThresholds.DEFAULT.withMemoryLimit(1, 100).maxEvents()).isEqualTo(1);
     }
 
     @Test

@@ -92,7 +92,7 @@ final class SpareSegmentPreparationTest {
                             allocator,
                             0,
                             SIZE_BYTES,
-                            SegmentWriter.newBatch(SIZE_BYTES))) {
+                            SegmentWriter.allocateBatchBuffer(SIZE_BYTES))) {
                 writer.setZeroedEnd(spare.zeroedEnd());
                 writeBatches(writer, 20, 100_000, written);
                 assertThat(writer.writesLargeBatches()).isTrue();

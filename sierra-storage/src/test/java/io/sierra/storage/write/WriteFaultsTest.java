@@ -44,8 +44,8 @@ final class WriteFaultsTest {
         assertThat(result)
                 .isInstanceOfSatisfying(
                         AppendResult.Refused.class,
-                        refused ->
-                                assertThat(refused.failure())
+                        rejected ->
+                                assertThat(rejected.failure())
                                         .isInstanceOf(Failure.WriteFailed.class));
     }
 
@@ -81,7 +81,7 @@ final class WriteFaultsTest {
             disk.faults().failOnce(operation, 1);
             for (int i = 0; i < 5; i++) {
                 NewEvent event = event(i % 2, "batch" + i);
-                assertThat(bucket.stage(key(i % 2), List.of(event), 1, 0))
+                assertThat(bucket.stageAppend(key(i % 2), List.of(event), 1, 0))
                         .isInstanceOf(AppendResult.Appended.class);
             }
             assertThatThrownBy(
@@ -92,12 +92,12 @@ final class WriteFaultsTest {
                     .isInstanceOf(IOException.class);
             assertThatThrownBy(bucket::write).isInstanceOf(IOException.class);
             assertThatThrownBy(bucket::sync).isInstanceOf(IOException.class);
-            bucket.drainStaged(bucket::confirm);
+            bucket.drainStagedLogEnds(bucket::commit);
             bucket.endBatch();
-            bucket.noteDurableEnd();
+            bucket.writeDurableEndMarker();
             assertThat(disk.payloads(0)).isEmpty();
             assertThat(disk.payloads(1)).isEmpty();
-            assertWriteFailed(bucket.stage(key(0), List.of(event(0, "x")), 1, 0));
+            assertWriteFailed(bucket.stageAppend(key(0), List.of(event(0, "x")), 1, 0));
         }
     }
 
@@ -167,9 +167,15 @@ final class WriteFaultsTest {
         long overhead = first.end() - first.start() - 8;
         disk.append(
                 0,
-                "x".repeat((int) (4_096 - FrameEncoder.lengthOfEmpty() - first.end() - overhead)));
+                "x"
+                        .repeat(
+                                (int)
+                                        (4_096
+                                                - FrameEncoder.lengthOfEmptyFrame()
+                                                - first.end()
+                                                - overhead)));
         disk.faults().failOnce(Operation.SYNC, 1);
-        assertThatThrownBy(disk.bucket()::noteDurableEnd).isInstanceOf(IOException.class);
+        assertThatThrownBy(disk.bucket()::writeDurableEndMarker).isInstanceOf(IOException.class);
         assertThat(disk.frames(0).getLast().end()).isEqualTo(4_096);
         disk.kill();
     }

@@ -47,9 +47,9 @@ final class ClusterKeysCommand extends ToolCommand {
             throw new CommandFailedException("directory " + directory + " does not exist");
         }
         ClusterKeyFile.create(target);
-        DataDirectoryOwnership.useForNewFiles(
+        DataDirectoryOwnership.applyToNewFiles(
                 HostEnvironment.current(), /* configFile= */ null, /* flags= */ Map.of());
-        FileOwnership.assign(target);
+        FileOwnership.assignOwner(target);
         out().printf(
                         "created %s: copy this file to all nodes and set cluster.keys to its"
                                 + " path%n",

@@ -103,7 +103,7 @@ final class ClusterReplicaInventory {
         }
 
         boolean seesQuorum(int node) {
-            return reportOf(node).quorums.of(viewOn(node)) == QuorumState.PRESENT;
+            return reportOf(node).quorums.quorumStateOf(viewOn(node)) == QuorumState.PRESENT;
         }
 
         boolean isOffline(int node) {
@@ -189,7 +189,8 @@ final class ClusterReplicaInventory {
             }
             LogEnd log = logEndOn(online).orElseThrow();
             return Math.min(
-                    commonEnd, logEndOn(node).map(log::coveredEndOf).orElse(log.committedEnd()));
+                    commonEnd,
+                    logEndOn(node).map(log::endOfCoveredPrefix).orElse(log.committedEnd()));
         }
 
         Optional<LogEnd> logEndOn(int node) {

@@ -53,8 +53,8 @@ final class ClusterResizeCommand extends AbstractMembershipChangeCommand {
 
     private String nextStep(ClusterStatus status) {
         List<Integer> up =
-                status.nodes().stream().filter(Member::takesPart).map(Member::index).toList();
-        List<Integer> target = ClusterNodes.afterResize(status, nodes);
+                status.nodes().stream().filter(Member::canParticipate).map(Member::index).toList();
+        List<Integer> target = ClusterNodes.nodesAfterResize(status, nodes);
         List<Integer> missing = target.stream().filter(node -> !up.contains(node)).toList();
         if (!missing.isEmpty()) {
             return ": " + ResizeAdvice.of(status, missing, nodes);

@@ -113,7 +113,7 @@ final class ClusterStatusClient {
         copies.keySet().retainAll(Set.of(status.nodeIndex()));
         responding.keySet().retainAll(Set.of(status.nodeIndex()));
         for (Member member : status.nodes()) {
-            if (member.takesPart() && member.index() != status.nodeIndex()) {
+            if (member.canParticipate() && member.index() != status.nodeIndex()) {
                 peers.serverOf(member)
                         .flatMap(peer -> queryPeer(member, peer))
                         .ifPresent(statuses::add);
@@ -148,7 +148,7 @@ final class ClusterStatusClient {
                         rejections,
                         unverified,
                         problems())
-                .unless(quorumsOf(now.getFirst()), hasDuplicates());
+                .withQuorumAndDuplicateCheck(quorumsOf(now.getFirst()), hasDuplicates());
     }
 
     /** Returns the quorums as of the last response of the node that reported {@code status}. */
@@ -244,7 +244,7 @@ final class ClusterStatusClient {
             Optional<ClusterStatus> status = ClusterInfoSection.parse(info);
             status.ifPresent(found -> recordReply(found, node, info));
             restoreStates.put(
-                    status.map(ClusterStatus::nodeIndex).orElse(0), RestoreStatus.in(info));
+                    status.map(ClusterStatus::nodeIndex).orElse(0), RestoreStatus.parse(info));
             Matcher jump = CLOCK_JUMP.matcher(info);
             clockJumps.compute(
                     status.map(ClusterStatus::nodeIndex).orElse(0),
@@ -261,7 +261,7 @@ final class ClusterStatusClient {
         responding.put(node, server);
         setMembership(unwritable, node, info.contains("aof_last_write_status:err"));
         archives.compute(node, (_, _) -> ColdStorageUsage.in(info).orElse(null));
-        copies.compute(node, (_, _) -> ReplicaCopyStatus.in(info).orElse(null));
+        copies.compute(node, (_, _) -> ReplicaCopyStatus.parse(info).orElse(null));
         problems.put(node, ReplicaProblems.parse(info));
         inventories.put(node, ReplicaInventoryFields.parse(info));
         zones.put(node, ZoneReport.parse(info));

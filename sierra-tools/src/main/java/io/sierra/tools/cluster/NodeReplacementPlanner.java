@@ -144,7 +144,7 @@ final class NodeReplacementPlanner {
     }
 
     private boolean takesPart(int node, int viewer) {
-        return ClusterNodes.get(map.statusOf(viewer), node).takesPart();
+        return ClusterNodes.get(map.statusOf(viewer), node).canParticipate();
     }
 
     private Optional<String> unfinishedNode() {
@@ -167,12 +167,12 @@ final class NodeReplacementPlanner {
         long committed =
                 earlier.stream()
                         .filter(status -> !replicas.isOffline(status.nodeIndex()))
-                        .mapToLong(status -> status.partitions().get(replicas.id).confirmedIndex())
+                        .mapToLong(status -> status.partitions().get(replicas.id).committedIndex())
                         .max()
                         .orElse(0);
         for (int node : replicas.onlineWithout(Set.of())) {
             ClusterStatus.Partition view = replicas.viewOn(node);
-            if (Math.min(view.lastIndex(), view.confirmedIndex()) < committed) {
+            if (Math.min(view.lastIndex(), view.committedIndex()) < committed) {
                 return Optional.of("node %d lags. Wait".formatted(node));
             }
         }

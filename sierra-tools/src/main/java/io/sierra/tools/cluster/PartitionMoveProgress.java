@@ -24,7 +24,7 @@ record PartitionMoveProgress(long copied, long entries, List<Integer> unknown) {
             Map<Integer, ReplicaCopyStatus> copies) {
         Map<Integer, ClusterStatus> byNode = new HashMap<>();
         statuses.forEach(status -> byNode.put(status.nodeIndex(), status));
-        Map<Integer, Long> committed = ReplicationLag.confirmed(statuses);
+        Map<Integer, Long> committed = ReplicationLag.highestCommittedIndexes(statuses);
         Map<Integer, Long> remaining = new HashMap<>();
         long entries = 0;
         List<Integer> unknown =

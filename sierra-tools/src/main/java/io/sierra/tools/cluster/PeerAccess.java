@@ -19,8 +19,8 @@ record PeerAccess(RemoteServer seed, String clusterId) {
     /** Returns how to connect to a node: over TLS if and only if the seed is queried over TLS. */
     NodeContactAddress contactOf(Member member) {
         return seed.tls() == null
-                ? NodeContactAddress.plain(member)
-                : NodeContactAddress.byTls(member);
+                ? NodeContactAddress.forPlaintext(member)
+                : NodeContactAddress.forTls(member);
     }
 
     /** Returns a node's server; empty if the node has no usable address. */

@@ -67,7 +67,7 @@ public final class RecoverCommand extends AbstractDataDirectoryCommand {
     private void report(SingleNodeRecovery recovery) throws IOException {
         PrintWriter out = out();
         List<Partition> partitions = recovery.partitions();
-        Map<Integer, List<Integer>> elsewhere = recovery.heldElsewhere();
+        Map<Integer, List<Integer>> elsewhere = recovery.assignedNodesOfStalePartitions();
         OptionalInt node = recovery.nodeIndex();
         out.println(
                 node.isPresent()
@@ -94,11 +94,11 @@ public final class RecoverCommand extends AbstractDataDirectoryCommand {
                         "  partition %d (%d events here), which is assigned to nodes %s%n",
                         id, partitions.get(id).events(), StatusReport.indexes(nodes)));
         List<Integer> absent =
-                partitions.stream().filter(p -> !p.isHere()).map(Partition::id).toList();
+                partitions.stream().filter(p -> !p.hasLocalData()).map(Partition::id).toList();
         if (!absent.isEmpty()) {
             out.println("this node has no data for partitions " + StatusReport.indexes(absent));
         }
-        List<Integer> offline = recovery.damagedPartitions();
+        List<Integer> offline = recovery.corruptPartitions();
         if (!offline.isEmpty()) {
             out.println(
                     "offline partitions (run 'sierradb verify' for details): "

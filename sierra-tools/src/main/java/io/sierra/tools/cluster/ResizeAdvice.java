@@ -16,15 +16,15 @@ final class ResizeAdvice {
 
     /** Explains why the cluster has not adopted the size that some of its nodes want. */
     static List<String> obstacles(ClusterStatus status, ZoneReport zones) {
-        List<Member> wanting = new ClusterHealth(status).different();
+        List<Member> wanting = new ClusterHealth(status).nodesWithMismatchedSize();
         if (wanting.isEmpty()) {
             return List.of();
         }
         Member first = wanting.getFirst();
-        List<Integer> target = ClusterNodes.afterResize(status, first.wantedNodes());
+        List<Integer> target = ClusterNodes.nodesAfterResize(status, first.wantedNodes());
         List<Member> up =
                 status.nodes().stream()
-                        .filter(node -> node.takesPart() && target.contains(node.index()))
+                        .filter(node -> node.canParticipate() && target.contains(node.index()))
                         .toList();
         List<Member> others =
                 up.stream()
@@ -35,7 +35,8 @@ final class ResizeAdvice {
             // If all current nodes want the change, then a new node is the exception.
             boolean isSplit =
                     others.stream()
-                            .anyMatch(node -> ClusterNodes.assigned(status).contains(node.index()));
+                            .anyMatch(node ->
+                                    ClusterNodes.currentNodes(status).contains(node.index()));
             return (isSplit ? wanting : others)
                     .stream()
                             .map(node ->
@@ -64,8 +65,8 @@ final class ResizeAdvice {
 
     /** Returns the steps that bring up the nodes in {@code missing}, which must be sorted. */
     static String of(ClusterStatus status, List<Integer> missing, int nodeCount) {
-        int count = ClusterNodes.afterResize(status, nodeCount).getLast() + 1;
-        List<Integer> members = ClusterNodes.assigned(status);
+        int count = ClusterNodes.nodesAfterResize(status, nodeCount).getLast() + 1;
+        List<Integer> members = ClusterNodes.currentNodes(status);
         List<Integer> added = new ArrayList<>();
         List<String> steps = new ArrayList<>();
         for (int node : missing) {

@@ -108,8 +108,8 @@ final class StatusCommand extends AbstractRemoteCommand {
             PrintWriter warnings = json ? err() : out();
             client.clockJumps()
                     .values()
-                    .forEach(
-                            millis -> warnings.println(ClockJumpWarning.of("this server", millis)));
+                    .forEach(millis ->
+                            warnings.println(ClockJumpWarning.format("this server", millis)));
             client.restoreStatesOf(0).forEach(state -> warnings.println(state.advice()));
             warnings.flush();
             return 0;
@@ -131,11 +131,11 @@ final class StatusCommand extends AbstractRemoteCommand {
                 status.nodes().stream()
                         .anyMatch(node ->
                                 node.index() == status.nodeIndex()
-                                        ? !node.refusal().isEmpty()
-                                        : node.refusal().startsWith(FencingReason.FOREIGN_DATA));
+                                        ? !node.rejection().isEmpty()
+                                        : node.rejection().startsWith(FencingReason.FOREIGN_DATA));
         boolean isServing =
                 new ClusterHealth(status).isServing()
-                        && client.quorumsOf(status).withoutQuorum().isEmpty();
+                        && client.quorumsOf(status).partitionsWithoutQuorum().isEmpty();
         return isServing && !isSplit && !client.hasDuplicates() ? 0 : 1;
     }
 
@@ -178,7 +178,7 @@ final class StatusCommand extends AbstractRemoteCommand {
         restoreStates.forEach(state -> out().printf("%n%s%n", state.advice()));
         client.clockJumps()
                 .forEach((node, millis) ->
-                        out().printf("%n%s%n", ClockJumpWarning.of("node " + node, millis)));
+                        out().printf("%n%s%n", ClockJumpWarning.format("node " + node, millis)));
         Map<String, List<Integer>> nodesByWarning = new LinkedHashMap<>();
         client.warnings()
                 .forEach((node, text) ->
@@ -229,7 +229,7 @@ final class StatusCommand extends AbstractRemoteCommand {
 
     /** Returns true if every node reports a settled cluster; some views may be out of date. */
     private static boolean isSettled(List<ClusterStatus> statuses) {
-        return statuses.stream().allMatch(answer -> new ClusterHealth(answer).isSettled());
+        return statuses.stream().allMatch(answer -> new ClusterHealth(answer).isStable());
     }
 
     /** Waits until a restart is safe, printing each change of state; returns the exit code. */
@@ -282,7 +282,7 @@ final class StatusCommand extends AbstractRemoteCommand {
     private static RestartReadiness nextRestart(
             ClusterStatusClient client, List<ClusterStatus> statuses) throws InterruptedException {
         return checkOnlineReplicas(client, statuses)
-                .unlessOffline(statuses.getFirst(), client.problems());
+                .withOfflineReplicaCheck(statuses.getFirst(), client.problems());
     }
 
     /** Checks the online replicas, rechecking a lagging node that may soon catch up. */
@@ -322,9 +322,9 @@ final class StatusCommand extends AbstractRemoteCommand {
         QuorumReport quorums = client.quorumsOf(statuses.getFirst());
         for (ClusterStatus.Partition partition : statuses.getFirst().partitions()) {
             ((ObjectNode) report.get("partitions").get(partition.id()))
-                    .put("quorum", quorums.nameOf(partition));
+                    .put("quorum", quorums.quorumStateName(partition));
         }
-        report.set("lagByNode", mapper.valueToTree(ReplicationLag.of(statuses)));
+        report.set("lagByNode", mapper.valueToTree(ReplicationLag.lagByNode(statuses)));
         report.remove("conflicts"); // covers only the queried node
         report.set(
                 "conflictsByNode",
@@ -361,9 +361,9 @@ final class StatusCommand extends AbstractRemoteCommand {
                 "restore",
                 mapper.valueToTree(
                         client.restoreStatesOf(statuses.getFirst().nodeIndex()).stream()
-                                .map(RestoreStatus::field)
+                                .map(RestoreStatus::infoField)
                                 .toList()));
-        report.put("restart", next.answer().word());
+        report.put("restart", next.answer().label());
         report.put("restartReason", next.reason());
         out().println(mapper.writeValueAsString(report));
     }

@@ -57,8 +57,9 @@ final class StatusReport {
         this.quorums = quorums;
         this.status = quorums.status();
         this.health = new ClusterHealth(status);
-        this.lag = ReplicationLag.of(statuses);
-        this.moveProgress = PartitionMoveProgress.of(health.toMove(), statuses, copies);
+        this.lag = ReplicationLag.lagByNode(statuses);
+        this.moveProgress =
+                PartitionMoveProgress.of(health.partitionsToReassign(), statuses, copies);
         this.statuses = statuses;
         this.unusedNodes = unusedNodes;
         this.zones = zones;
@@ -86,10 +87,13 @@ final class StatusReport {
         }
         list(
                 "fewer than %d replicas".formatted(status.replicationFactor()),
-                health.withFewCopies(),
+                health.underReplicatedPartitions(),
                 StatusReport::idOf,
                 out);
-        long single = health.withFewCopies().stream().filter(it -> it.voters().size() == 1).count();
+        long single =
+                health.underReplicatedPartitions().stream()
+                        .filter(it -> it.voters().size() == 1)
+                        .count();
         if (single > 0) {
             out.printf(
                     "  %d of these %s until other nodes have caught up%n",
@@ -98,29 +102,29 @@ final class StatusReport {
         }
         list(
                 "leader keeps changing",
-                quorums.unsettled(health.restless(nowMillis)),
+                quorums.partitionsWithoutStableLeader(health.partitionsWithLeaderChurn(nowMillis)),
                 partition -> "%d (%d times)".formatted(partition.id(), partition.leaderChanges()),
                 out);
         ConflictingEventPrinter.print(statuses, /* withAdvice= */ !hasPlan, out);
         status.nodes().stream()
-                .filter(member -> !member.refusal().isEmpty())
+                .filter(member -> !member.rejection().isEmpty())
                 .forEach(member ->
-                        out.printf("%nnode %d is %s%n", member.index(), refusalOf(member)));
-        health.wrongClocks()
+                        out.printf("%nnode %d is %s%n", member.index(), rejectionReason(member)));
+        health.clockSkewMillisByNode()
                 .forEach((node, millis) ->
                         out.printf(
                                 "%nthe clock of node %d is %.1f seconds %s the other nodes%n",
                                 node, Math.abs(millis) / 1e3, millis > 0 ? "ahead of" : "behind"));
     }
 
-    private String refusalOf(Member member) {
-        String refusal = member.refusal();
-        if (refusal.startsWith(FencingReason.OF_OTHER_NODE)) {
-            return "fenced: " + refusal.substring(FencingReason.OF_OTHER_NODE.length());
+    private String rejectionReason(Member member) {
+        String rejection = member.rejection();
+        if (rejection.startsWith(FencingReason.OF_OTHER_NODE)) {
+            return "fenced: " + rejection.substring(FencingReason.OF_OTHER_NODE.length());
         }
         return member.index() == status.nodeIndex()
-                ? "fenced: " + refusal
-                : "incompatible with node %d: %s".formatted(status.nodeIndex(), refusal);
+                ? "fenced: " + rejection
+                : "incompatible with node %d: %s".formatted(status.nodeIndex(), rejection);
     }
 
     private String summary() {
@@ -135,9 +139,9 @@ final class StatusReport {
                             .map(String::valueOf)
                             .collect(Collectors.joining(" and node "));
         }
-        Set<Partition> stalled = new HashSet<>(health.withoutLeader());
-        if (stalled.addAll(quorums.withoutQuorum())
-                && (quorums.isChecked() || health.isServing())) {
+        Set<Partition> stalled = new HashSet<>(health.leaderlessPartitions());
+        if (stalled.addAll(quorums.partitionsWithoutQuorum())
+                && (quorums.hasReportedQuorums() || health.isServing())) {
             return "%d of %d partitions have %sno quorum and reject appends"
                     .formatted(
                             stalled.size(), partitions, health.isServing() ? "" : "no leader or ");
@@ -145,23 +149,24 @@ final class StatusReport {
         return health.isServing()
                 ? "all %d partitions have a leader".formatted(partitions)
                 : "%d of %d partitions have no leader and reject appends"
-                        .formatted(health.withoutLeader().size(), partitions);
+                        .formatted(health.leaderlessPartitions().size(), partitions);
     }
 
     /** Lists each partition that cannot commit once, under its cause. */
     private void printQuorums(ReplicaProblems problems, boolean hasPlan, PrintWriter out) {
-        Set<Partition> leaderless = new HashSet<>(health.withoutLeader());
+        Set<Partition> leaderless = new HashSet<>(health.leaderlessPartitions());
         Map<QuorumState, List<Partition>> byCause = new EnumMap<>(QuorumState.class);
         for (Partition partition : status.partitions()) {
-            if (leaderless.contains(partition) || quorums.of(partition) != QuorumState.PRESENT) {
-                byCause.computeIfAbsent(quorums.of(partition), _ -> new ArrayList<>())
+            if (leaderless.contains(partition)
+                    || quorums.quorumStateOf(partition) != QuorumState.PRESENT) {
+                byCause.computeIfAbsent(quorums.quorumStateOf(partition), _ -> new ArrayList<>())
                         .add(partition);
             }
         }
         byCause.forEach((quorum, partitions) -> {
             boolean hasQuorum = quorum == QuorumState.PRESENT;
             list(hasQuorum ? "no leader" : "no quorum", partitions, StatusReport::idOf, out);
-            if (quorums.isChecked()) {
+            if (quorums.hasReportedQuorums()) {
                 out.println("  " + adviceFor(quorum, problems, hasPlan));
             }
         });
@@ -181,7 +186,7 @@ final class StatusReport {
     }
 
     private void printMoves(PrintWriter out) {
-        int moving = health.toMove().size();
+        int moving = health.partitionsToReassign().size();
         if (moving > 0) {
             out.printf(
                     "%d partitions are moving to other nodes: %d of %d log entries copied%s%n",
@@ -193,20 +198,20 @@ final class StatusReport {
                             : ", progress of node %s unknown"
                                     .formatted(indexes(moveProgress.unknown())));
         }
-        health.crowded()
+        health.targetNodesLowOnDiskSpace()
                 .forEach(member ->
                         out.printf(
                                 "the disk of node %d is nearly full: no more partitions are"
                                         + " assigned to this node%n",
                                 member.index()));
-        List<Integer> awaited = health.awaited();
+        List<Integer> awaited = health.nodesAwaitedForResize();
         if (awaited.isEmpty()) {
             ResizeAdvice.obstacles(status, zones).forEach(out::println);
         } else {
             out.printf("partition moves are waiting for node %s to join%n", indexes(awaited));
             int target =
                     status.nodes().stream()
-                            .filter(Member::takesPart)
+                            .filter(Member::canParticipate)
                             .mapToInt(Member::wantedNodes)
                             .max()
                             .orElseThrow();
@@ -225,7 +230,7 @@ final class StatusReport {
             return;
         }
         Map<SoftwareRelease, List<Integer>> outdated = new LinkedHashMap<>();
-        health.outdated()
+        health.nodesOnOlderProtocol()
                 .forEach(member ->
                         outdated.computeIfAbsent(member.release(), _ -> new ArrayList<>())
                                 .add(member.index()));
@@ -236,7 +241,7 @@ final class StatusReport {
                         release,
                         newest.index(),
                         newest.release(),
-                        release.limitsBeside(newest.release())));
+                        release.describeMixedVersionLimits(newest.release())));
     }
 
     static String indexes(Collection<Integer> nodes) {
@@ -260,7 +265,7 @@ final class StatusReport {
                                 : contact.address()),
                 orDash(member.version()),
                 member.isUp() ? "%.1f".formatted(member.usableBytes() / 1e9) : "-",
-                health.ledBy(member.index()).size(),
+                health.partitionsLedBy(member.index()).size(),
                 missing == null ? "-" : missing);
     }
 

@@ -43,7 +43,7 @@ record UnusedNodeReport(
                         .findFirst()
                         .orElse("");
         int nodeCount = status.nodeCount();
-        while (!ClusterNodes.afterResize(status, nodeCount).containsAll(nodes)) {
+        while (!ClusterNodes.nodesAfterResize(status, nodeCount).containsAll(nodes)) {
             nodeCount++;
         }
         SortedMap<Integer, String> warnings = new TreeMap<>();
@@ -60,25 +60,26 @@ record UnusedNodeReport(
     }
 
     private static List<Integer> unusedIn(ClusterStatus status) {
-        return new ClusterHealth(status).unused().stream().map(Member::index).toList();
+        return new ClusterHealth(status)
+                .nodesWithoutPartitions().stream().map(Member::index).toList();
     }
 
     /** A recovery can use the old replicas, so they are needed while the cluster is degraded. */
     private static String obstacleIn(QuorumReport view, List<Integer> nodes) {
         ClusterStatus status = view.status();
         ClusterHealth health = new ClusterHealth(status);
-        List<Integer> absent = new ArrayList<>(ClusterNodes.assigned(status));
-        absent.removeAll(health.nodesUp());
+        List<Integer> absent = new ArrayList<>(ClusterNodes.currentNodes(status));
+        absent.removeAll(health.liveNodes());
         if (!absent.isEmpty()) {
             return "node %s is down or cannot join".formatted(StatusReport.indexes(absent));
         }
-        if (!health.isServing() || !view.withoutQuorum().isEmpty()) {
+        if (!health.isServing() || !view.partitionsWithoutQuorum().isEmpty()) {
             return "a partition has no leader or no quorum";
         }
         if (!status.conflicts().isEmpty()) {
             return "node %d has conflicting events".formatted(status.nodeIndex());
         }
-        return health.toMove().isEmpty() && unusedIn(status).containsAll(nodes)
+        return health.partitionsToReassign().isEmpty() && unusedIn(status).containsAll(nodes)
                 ? ""
                 : "node %d reports unfinished partition moves".formatted(status.nodeIndex());
     }

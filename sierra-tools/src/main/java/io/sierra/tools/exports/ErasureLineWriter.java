@@ -44,14 +44,16 @@ public final class ErasureLineWriter {
         int partition = (int) event.partitionId();
         if (!event.stream().equals(Tombstone.STREAM.toString())
                 || !event.name().equals(Tombstone.EVENT_NAME)
-                || !event.partitionKey().equals(Tombstone.keyOf(partition).toString())) {
+                || !event.partitionKey().equals(Tombstone.partitionKeyOf(partition).toString())) {
             return null;
         }
         Tombstone erasure = Tombstone.parse(partition, 0, 0, 0, event.payload());
         return erasure == null || RejectionReasonRecord.isStream(erasure.streamId())
                 ? null
                 : new ErasureLineWriter(
-                        writer, event, TombstonePayload.asRequested(erasure, event.payload()));
+                        writer,
+                        event,
+                        TombstonePayload.extendToRequestedRange(erasure, event.payload()));
     }
 
     public Tombstone range() {
@@ -84,7 +86,7 @@ public final class ErasureLineWriter {
 
     /** Reads the events from a server, and writes the lines. */
     void writeFrom(ReconnectingClient link) throws IOException {
-        UUID key = Tombstone.keyIn(tombstone.payload()).toUuid();
+        UUID key = Tombstone.parsePartitionKey(tombstone.payload()).toUuid();
         StreamRef stream = new StreamRef(range.streamId().toString(), key);
         long next = range.firstVersion();
         while (!isComplete) {

@@ -25,7 +25,7 @@ public final class EventLineWriter implements AutoCloseable {
     /** Escapes could make the line of a larger event take more heap than the event. */
     private static final int MAX_PREPARED_BYTES = 1 << 10;
 
-    private final JsonValidator document = JsonValidator.portable();
+    private final JsonValidator document = JsonValidator.strict();
     private final PlainEventLineEncoder plainLines =
             new PlainEventLineEncoder(this::isOneLineOfJson);
     private final JsonGenerator generator;
@@ -181,11 +181,11 @@ public final class EventLineWriter implements AutoCloseable {
      */
     private boolean isOneLineOfJson(byte[] data) {
         int length = data.length;
-        return SimpleJsonRecognizer.is(data, 0, length)
+        return SimpleJsonRecognizer.isSimpleJson(data, 0, length)
                 || (length < StreamReadConstraints.DEFAULT_MAX_NAME_LEN
-                        && ByteSearch.control(data, 0, length) == length
+                        && ByteSearch.indexOfControlCharacter(data, 0, length) == length
                         && Utf8.isValid(data)
-                        && document.endOfMember(data, 0) == length);
+                        && document.endOfNestedValue(data, 0) == length);
     }
 
     /**

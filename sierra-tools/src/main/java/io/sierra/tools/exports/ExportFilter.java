@@ -177,7 +177,7 @@ final class ExportFilter {
             return isMatch;
         }
         if (kind == SystemStreamKind.USERS) {
-            if (UserAccountStream.isLoginRecord(event.text("event_name"))) {
+            if (UserAccountStream.isNodeSettingsEvent(event.text("event_name"))) {
                 return false; // the settings of the target decide whether it requires a login
             }
             skippedUserEvents += withUsers ? 0 : 1;

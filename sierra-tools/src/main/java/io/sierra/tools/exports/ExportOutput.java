@@ -81,7 +81,7 @@ final class ExportOutput implements Closeable {
     OutputStream stream() throws IOException {
         if (stream == null) {
             stream =
-                    InodeExhaustionDetector.explaining(
+                    InodeExhaustionDetector.runWithDiagnosis(
                             () -> openRegularFile(Objects.requireNonNull(file)));
         }
         return stream;
@@ -145,7 +145,7 @@ final class ExportOutput implements Closeable {
     private static boolean tryRename(Path partialFile, Path file) throws IOException {
         try {
             if (hasMode(file)) {
-                FileAccess.restrict(file);
+                FileAccess.restrictAccess(file);
                 PosixFileAttributes existing =
                         Files.readAttributes(file, PosixFileAttributes.class);
                 PosixFileAttributeView replacement =

@@ -79,7 +79,7 @@ final class ExportPlan {
     }
 
     private @Nullable StreamId readableSnapshotsOf(StreamId stream) throws IOException {
-        StreamId snapshots = SnapshotStreamNaming.of(stream);
+        StreamId snapshots = SnapshotStreamNaming.snapshotStreamOf(stream);
         if (snapshots == null
                 || filter.isForApplicationEvents()
                 || SystemStreamKind.of(stream.toString()) != null) {

@@ -33,7 +33,7 @@ final class ObsoleteSnapshotFinder {
                 UUID key = UUID.fromString(event.text("partition_key"));
                 StreamRef base = new StreamRef(stream, key).base();
                 SnapshotStreamNaming.Header header =
-                        SnapshotStreamNaming.headerOf(event.bytes("metadata"));
+                        SnapshotStreamNaming.parseHeader(event.bytes("metadata"));
                 if (base != null && header != null) {
                     snapshots.add(new Snapshot(event, base, header.coveredVersion()));
                 }

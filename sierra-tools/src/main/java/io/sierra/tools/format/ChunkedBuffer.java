@@ -174,7 +174,7 @@ public final class ChunkedBuffer extends OutputStream {
 
     private boolean isAscii() {
         for (int i = 0; i < blockCount(); i++) {
-            if (ByteSearch.nonAscii(block(i), 0, lengthOf(i)) < lengthOf(i)) {
+            if (ByteSearch.indexOfNonAscii(block(i), 0, lengthOf(i)) < lengthOf(i)) {
                 return false;
             }
         }

@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ExportedCheckpoint {
     /** Parses a checkpoint line; returns null if the line records the deletion of a group. */
     static @Nullable ExportedCheckpoint of(EventLine line) throws IOException {
-        if (CheckpointStreamNaming.isOfProcessor(line.stream())) {
+        if (CheckpointStreamNaming.isProcessorStream(line.stream())) {
             return ProcessorCheckpoint.parse(line.payload());
         }
         return line.payload().length == 0
                 ? null
                 : new GroupCheckpoint(
-                        GroupStateCodec.readAllFilters(line.payload()), line.payload());
+                        GroupStateCodec.readWithFilterHistory(line.payload()), line.payload());
     }
 
     /** Returns the first sequence of the partition that the consumer has not processed. */
@@ -68,7 +68,7 @@ public sealed interface ExportedCheckpoint {
 
         private static long next(ConsumerGroup group, int partition) {
             return partition >= 0 && partition < group.partitions().size()
-                    ? group.partitions().get(partition).firstOpen()
+                    ? group.partitions().get(partition).firstUnacknowledgedSequence()
                     : 0;
         }
 

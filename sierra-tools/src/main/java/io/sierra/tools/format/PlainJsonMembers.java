@@ -65,7 +65,9 @@ final class PlainJsonMembers implements JsonMembers {
         while (at(at) == (boundCount == 0 ? '{' : ',') && boundCount < bounds.length) {
             int name = afterSpaces(at + 1);
             int nameEnd =
-                    at(name) == '"' ? ByteSearch.jsonSpecial(line, name + 1, line.length) : NONE;
+                    at(name) == '"'
+                            ? ByteSearch.indexOfJsonSpecial(line, name + 1, line.length)
+                            : NONE;
             if (at(nameEnd) != '"' || at(nameEnd + 1) != ':') {
                 return false;
             }
@@ -82,7 +84,7 @@ final class PlainJsonMembers implements JsonMembers {
     private int endOfValue(int value) {
         return switch (at(value)) {
             case '"' -> endOfString(value);
-            case '{', '[' -> new JsonValidator().endOfMember(line, value);
+            case '{', '[' -> new JsonValidator().endOfNestedValue(line, value);
             case 'n' -> endOf("null", value);
             case 't' -> endOf("true", value);
             case 'f' -> endOf("false", value);
@@ -92,9 +94,9 @@ final class PlainJsonMembers implements JsonMembers {
     }
 
     private int endOfString(int quote) {
-        int at = ByteSearch.jsonSpecial(line, quote + 1, line.length);
+        int at = ByteSearch.indexOfJsonSpecial(line, quote + 1, line.length);
         while (at(at) == '\\' && ESCAPES.indexOf(at(at + 1)) >= 0) {
-            at = ByteSearch.jsonSpecial(line, at + 2, line.length);
+            at = ByteSearch.indexOfJsonSpecial(line, at + 2, line.length);
         }
         return at(at) == '"' ? at + 1 : NONE;
     }

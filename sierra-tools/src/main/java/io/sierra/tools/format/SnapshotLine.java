@@ -36,7 +36,7 @@ public record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) 
     }
 
     private static long versionIn(byte[] metadata) {
-        SnapshotStreamNaming.Header header = SnapshotStreamNaming.headerOf(metadata);
+        SnapshotStreamNaming.Header header = SnapshotStreamNaming.parseHeader(metadata);
         return header == null ? UNKNOWN : header.coveredVersion();
     }
 

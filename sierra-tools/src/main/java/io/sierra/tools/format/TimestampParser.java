@@ -43,7 +43,7 @@ public final class TimestampParser {
         boolean isMillis = unit == null || unit == TimestampUnit.MILLISECONDS;
         return isMillis
                         && TimestampUnit.MILLISECONDS.isPlausible(number)
-                        && TimeParser.isOfEvents(number)
+                        && TimeParser.isValidEventTime(number)
                 ? number
                 : parse(Long.toString(number), unit, syntax);
     }
@@ -53,7 +53,8 @@ public final class TimestampParser {
         TimestampUnit unit = given == null ? TimestampUnit.MILLISECONDS : given;
         BigDecimal number = new BigDecimal(text);
         long millis = unit.toMillis(number);
-        boolean isAnyNumber = given == TimestampUnit.MILLISECONDS && TimeParser.isOfEvents(millis);
+        boolean isAnyNumber =
+                given == TimestampUnit.MILLISECONDS && TimeParser.isValidEventTime(millis);
         if (isAnyNumber || number.signum() == 0) {
             return millis;
         }
@@ -84,7 +85,7 @@ public final class TimestampParser {
         }
         String iso = syntax.dates().toIso(text);
         try {
-            return TimeParser.millisOf(
+            return TimeParser.parseMillis(
                     iso.replace(" UTC", "Z").replace(" +", "+").replace(" -", "-"), syntax.zone());
         } catch (IllegalArgumentException e) {
             String problem = String.valueOf(e.getMessage());
@@ -100,8 +101,9 @@ public final class TimestampParser {
     }
 
     private static long requireOfEvents(long millis, String text) throws BadLineException {
-        if (!TimeParser.isOfEvents(millis)) {
-            throw new BadLineException("timestamp " + TimeParser.outOfRange(TextExcerpt.of(text)));
+        if (!TimeParser.isValidEventTime(millis)) {
+            throw new BadLineException(
+                    "timestamp " + TimeParser.outOfRangeError(TextExcerpt.of(text)));
         }
         return millis;
     }
@@ -117,7 +119,7 @@ public final class TimestampParser {
         if (problem != null) {
             throw new IllegalArgumentException(problem);
         }
-        return TimeParser.millisOf(text);
+        return TimeParser.parseMillis(text);
     }
 
     /** Parses the arguments of {@code --from-time} and {@code --to-time}. */

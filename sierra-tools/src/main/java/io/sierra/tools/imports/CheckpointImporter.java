@@ -78,7 +78,7 @@ final class CheckpointImporter {
             }
             return true;
         }
-        if (event.isErased() && CheckpointStreamNaming.contains(event.stream())) {
+        if (event.isErased() && CheckpointStreamNaming.isCheckpointStream(event.stream())) {
             return true;
         }
         if (!event.isErased() && !isSystemRecord(event)) {
@@ -129,9 +129,9 @@ final class CheckpointImporter {
 
     /** Throws if a consumer had unprocessed events and has no own checkpoint in the target. */
     void requireCaughtUp(ReconnectingClient link) throws IOException {
-        List<String> refusals = unfinishedConsumers(link);
-        if (!refusals.isEmpty()) {
-            throw new CommandFailedException(refusals.getFirst());
+        List<String> rejections = unfinishedConsumers(link);
+        if (!rejections.isEmpty()) {
+            throw new CommandFailedException(rejections.getFirst());
         }
     }
 

@@ -141,7 +141,7 @@ final class DeadlineCheck {
     }
 
     /** Returns a message for each reason not to import the file. Call after the last line. */
-    List<String> refusals(ErasureImporter erasures) {
+    List<String> rejections(ErasureImporter erasures) {
         endangered.forEach((stream, known) -> {
             if (erasures.erases(stream, known.version())) {
                 problems.put(

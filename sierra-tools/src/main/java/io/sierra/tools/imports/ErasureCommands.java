@@ -58,7 +58,7 @@ final class ErasureCommands {
                 return;
             }
         }
-        if (!CheckpointStreamNaming.contains(stream.name())) {
+        if (!CheckpointStreamNaming.isCheckpointStream(stream.name())) {
             put(stream, proven, describe(stream, found));
             return;
         }

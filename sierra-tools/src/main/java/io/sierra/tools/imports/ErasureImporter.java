@@ -169,16 +169,16 @@ final class ErasureImporter {
     }
 
     /** Decides what to erase. Returns a message for each reason not to import the file. */
-    List<String> refusals() throws IOException {
+    List<String> rejections() throws IOException {
         ImportOptions options = job.options();
-        List<String> refusals = new ArrayList<>();
+        List<String> rejections = new ArrayList<>();
         if (options.skipsBad()) {
             badLines.forEach(job.log()::warn);
         } else {
-            refusals.addAll(badLines);
+            rejections.addAll(badLines);
         }
         if (options.keepsDeleted() && !options.erases()) {
-            return refusals;
+            return rejections;
         }
         List<StreamRef> streams = List.copyOf(plans.keySet());
         for (int start = 0; start < streams.size(); start += BatchLimits.LINES) {
@@ -199,18 +199,18 @@ final class ErasureImporter {
         }
         plans.clear();
         if (!options.erases() && !commands.streams().isEmpty()) {
-            refusals.add(
+            rejections.add(
                     "the source of the file has erased events of these streams, but this store still has their contents:%s%nTo erase them permanently, add --erase. To keep them, add --keep-deleted"
                             .formatted(StreamRef.list(commands.streams())));
         }
         if (!options.keepsDeleted() && !commands.currentCheckpoints().isEmpty()) {
-            refusals.add(
+            rejections.add(
                     "the source has erased the newest checkpoint that these consumers have in this store, and a newest checkpoint cannot be erased:%s%nLet the consumers store another checkpoint, or add --keep-deleted"
                             .formatted(StreamRef.list(commands.currentCheckpoints())));
         }
         String suspects = commands.describeSuspects();
         if (!suspects.isEmpty() && !options.keepsDeleted()) {
-            refusals.add(
+            rejections.add(
                     "the file cannot prove whether its erasures mean the following events. It lacks the ids of events that the source had trimmed or lost, and of all events in an export of tombstones before 0.11.0:%s%nThis store may number the events differently than the source. Read them, and erase only those that the erasure meant, each with its version in this store. Then repeat the import with --keep-deleted, which keeps the others"
                             .formatted(suspects));
         } else if (!suspects.isEmpty()) {
@@ -219,7 +219,7 @@ final class ErasureImporter {
                             "kept these events, which the file cannot prove to be erased:"
                                     + suspects);
         }
-        return refusals;
+        return rejections;
     }
 
     /** Returns true if the file shows this readable event as erased. Call after the refusals. */

@@ -39,9 +39,9 @@ record ErasureLine(
         }
         try {
             String stream = stored.streamId().toString();
-            UUID key = keys.remap(stream, Tombstone.keyIn(payload).toUuid());
-            Tombstone requested = TombstonePayload.asRequested(stored, payload);
-            Tombstone covered = TombstonePayload.includingLost(stored, payload);
+            UUID key = keys.remap(stream, Tombstone.parsePartitionKey(payload).toUuid());
+            Tombstone requested = TombstonePayload.extendToRequestedRange(stored, payload);
+            Tombstone covered = TombstonePayload.extendToLostEvents(stored, payload);
             return new ErasureLine(
                     location,
                     new StreamRef(stream, key),

@@ -32,7 +32,7 @@ final class ExistingConsumerCheck {
     }
 
     /** Takes the newest checkpoint line of each consumer, and returns the reasons to refuse. */
-    List<String> refusals(List<EventLine> checkpoints) throws IOException {
+    List<String> rejections(List<EventLine> checkpoints) throws IOException {
         List<String> deletions = new ArrayList<>();
         for (EventLine line : checkpoints) {
             ExportedCheckpoint state = ExportedCheckpoint.of(line);
@@ -45,9 +45,9 @@ final class ExistingConsumerCheck {
                 deletions.add(RedisCliCommand.of(List.of("EGROUP", group, "DELETE")));
             }
         }
-        List<String> refusals = new ArrayList<>();
+        List<String> rejections = new ArrayList<>();
         if (!deletions.isEmpty() && !job.options().keepsDeleted()) {
-            refusals.add(
+            rejections.add(
                     "the source has deleted consumer groups that an earlier import created in this"
                         + " store. To keep them, add --keep-deleted. Otherwise run these commands,"
                         + " and repeat the import:"
@@ -62,11 +62,11 @@ final class ExistingConsumerCheck {
             }
         }
         if (!redelivering.isEmpty()) {
-            refusals.add(
+            rejections.add(
                     "these consumers have run in this store and keep their checkpoints, so they would receive new events of the file that they have already processed in the source:%s%nImport into a store in which they have not run, or add --unfinished=START to let them process these events again"
                             .formatted(RedisCliCommand.list(redelivering)));
         }
-        return refusals;
+        return rejections;
     }
 
     private void compare(List<ImportBatch.Item> batch) throws IOException {

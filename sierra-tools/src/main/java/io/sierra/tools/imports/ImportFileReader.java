@@ -157,7 +157,7 @@ public final class ImportFileReader implements AutoCloseable {
     /** Returns the first bytes. Does not wait for a pipe that has already shown its format. */
     private byte[] headOf(LineReader input, ImportParsingOptions csv) throws IOException {
         try {
-            TextFiles.checkStart(name, input.peek(ENCODING_CHECK_BYTES));
+            TextFiles.checkEncoding(name, input.peek(ENCODING_CHECK_BYTES));
             while (true) {
                 byte[] head = input.peek(Math.min(HEAD_BYTES, input.bufferedBytes()));
                 if (head.length == HEAD_BYTES

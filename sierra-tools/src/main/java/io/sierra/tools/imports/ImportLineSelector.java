@@ -132,8 +132,8 @@ final class ImportLineSelector {
         if (ServerStateCheck.isRecord(event)) {
             return null;
         }
-        boolean isOfUsers = UserAccountStream.hasId(event.streamId().utf8());
-        if (isOfUsers && UserAccountStream.isLoginRecord(event.name())) {
+        boolean isOfUsers = UserAccountStream.isUsersStream(event.streamId().utf8());
+        if (isOfUsers && UserAccountStream.isNodeSettingsEvent(event.name())) {
             return null; // from the export of 0.10.0; the target's settings decide about its login
         }
         if (isOfUsers && !options.includesUsers()) {

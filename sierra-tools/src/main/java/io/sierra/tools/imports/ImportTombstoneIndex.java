@@ -111,16 +111,18 @@ final class ImportTombstoneIndex {
                             new ImportedTombstone(
                                     location.lineNumber(), line.timestampMillis(), erasure));
         }
-        for (Tombstone part : erasure.byStream()) {
+        for (Tombstone part : erasure.splitByStream()) {
             String stream = part.streamId().toString();
             try {
-                UUID key = keyMapper.remap(stream, Tombstone.keyIn(line.payload()).toUuid());
+                UUID key =
+                        keyMapper.remap(
+                                stream, Tombstone.parsePartitionKey(line.payload()).toUuid());
                 StreamRef ref = new StreamRef(stream, key);
                 ImportedTombstone tombstone =
                         new ImportedTombstone(
                                 location.lineNumber(),
                                 line.timestampMillis(),
-                                TombstonePayload.asRequested(part, line.payload()));
+                                TombstonePayload.extendToRequestedRange(part, line.payload()));
                 byStream.computeIfAbsent(ref, _ -> new ArrayList<>()).add(tombstone);
                 TombstoneEventIds.read(line.metadata())
                         .forEach((version, id) -> {
@@ -188,7 +190,7 @@ final class ImportTombstoneIndex {
                 prefixesByPartition.getOrDefault(line.partitionId(), List.of())) {
             if (prefix.follows(location, line)
                     && prefix.coversSequence(line.partitionSequence())
-                    && prefix.erasure().isAbout(line.streamId())) {
+                    && prefix.erasure().mayCoverStream(line.streamId())) {
                 return true;
             }
         }
@@ -204,7 +206,7 @@ final class ImportTombstoneIndex {
         return of(snapshot.base()).stream()
                 .map(ImportedTombstone::erasure)
                 .anyMatch(erasure ->
-                        erasure.endsLife()
+                        erasure.deletesStream()
                                 && erasure.partitionId() == line.partitionId()
                                 && snapshot.coveredVersion() <= erasure.lastVersion());
     }
@@ -235,7 +237,7 @@ final class ImportTombstoneIndex {
                 .anyMatch(tombstone ->
                         tombstone.erasure().expiry() != null
                                 && tombstone.lineNumber() < location.lineNumber()
-                                && tombstone.erasure().isAbout(deadline.streamId()));
+                                && tombstone.erasure().mayCoverStream(deadline.streamId()));
     }
 
     /** Returns true if a later line erases from the stream of a deadline, or deletes the stream. */
@@ -243,7 +245,7 @@ final class ImportTombstoneIndex {
         return of(deadline.streamRef()).stream()
                 .filter(tombstone -> tombstone.lineNumber() > location.lineNumber())
                 .map(ImportedTombstone::erasure)
-                .anyMatch(erasure -> erasure.expiry() == null || erasure.endsLife());
+                .anyMatch(erasure -> erasure.expiry() == null || erasure.deletesStream());
     }
 
     /** Returns the last version that was trimmed from the stream, or -1. */

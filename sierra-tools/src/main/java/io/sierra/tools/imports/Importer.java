@@ -163,15 +163,15 @@ public final class Importer implements AutoCloseable {
         if (log.problems() > 0) {
             return false;
         }
-        List<String> refusals = new ArrayList<>(comparison.refusals());
-        refusals.addAll(serverState.refusals(link, log::warn));
-        refusals.addAll(
-                new SystemLineCheck(job, reimports, snapshots, erasures, deadlines).refusals());
-        refusals.forEach(log::warn);
-        if (refusals.isEmpty()) {
+        List<String> rejections = new ArrayList<>(comparison.rejections());
+        rejections.addAll(serverState.rejections(link, log::warn));
+        rejections.addAll(
+                new SystemLineCheck(job, reimports, snapshots, erasures, deadlines).rejections());
+        rejections.forEach(log::warn);
+        if (rejections.isEmpty()) {
             validator.reportGaps();
         }
-        return refusals.isEmpty();
+        return rejections.isEmpty();
     }
 
     /** Asks the server whether it accepts an event that is larger than all events before. */

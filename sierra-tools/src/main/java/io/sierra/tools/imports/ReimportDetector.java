@@ -113,7 +113,7 @@ final class ReimportDetector {
     }
 
     /** Returns a message if a stream's lines could have been imported before and have expired. */
-    List<String> refusals() {
+    List<String> rejections() {
         return tooOld.isEmpty()
                 ? List.of()
                 : List.of(

@@ -39,12 +39,12 @@ final class ServerStateCheck {
     }
 
     /** Returns a message for each reason not to import the file. */
-    List<String> refusals(ReconnectingClient link, Consumer<String> warn) throws IOException {
-        List<String> refusals = new ArrayList<>();
+    List<String> rejections(ReconnectingClient link, Consumer<String> warn) throws IOException {
+        List<String> rejections = new ArrayList<>();
         // Groups come first, because a policy keeps the entries that a group still needs.
         StreamGroupComparison.Result differences = groups.compare(link);
         if (!differences.commands().isEmpty()) {
-            Consumer<String> report = options.withoutGroups() ? warn : refusals::add;
+            Consumer<String> report = options.withoutGroups() ? warn : rejections::add;
             report.accept(
                     "the Redis Streams groups of this store differ from those of the exported store. %s Each group then delivers all entries from its oldest unacknowledged one, including later entries that were acknowledged:%s"
                             .formatted(
@@ -60,14 +60,14 @@ final class ServerStateCheck {
         }
         List<String> changes = policies.compare(link);
         if (!changes.isEmpty()) {
-            Consumer<String> report = options.withoutPolicies() ? warn : refusals::add;
+            Consumer<String> report = options.withoutPolicies() ? warn : rejections::add;
             report.accept(
                     "the retention policies of this store differ from those of the exported store. %s Keep their order, which sets exceptions first:%s"
                             .formatted(
                                     advice(options.withoutPolicies(), "--without-policies"),
                                     RedisCliCommand.list(changes)));
         }
-        return refusals;
+        return rejections;
     }
 
     private static String advice(boolean isAccepted, String option) {

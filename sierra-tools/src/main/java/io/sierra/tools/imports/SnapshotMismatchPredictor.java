@@ -153,7 +153,7 @@ final class SnapshotMismatchPredictor {
             return false;
         }
         SnapshotStreamNaming.Header header =
-                SnapshotStreamNaming.headerOf(stored.bytes("metadata"));
+                SnapshotStreamNaming.parseHeader(stored.bytes("metadata"));
         return header != null && header.coveredVersion() != snapshot.coveredVersion();
     }
 

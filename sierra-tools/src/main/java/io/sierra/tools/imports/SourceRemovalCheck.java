@@ -97,7 +97,7 @@ final class SourceRemovalCheck {
                 StreamRef stream = streamOf(entry);
                 if (slice.contains(stream.hash())
                         && StreamRef.hasApplicationEvents(stream.name())
-                        && trim.tombstone().isAbout(StreamId.of(stream.name()))) {
+                        && trim.tombstone().mayCoverStream(StreamId.of(stream.name()))) {
                     streams.add(stream);
                 }
             }
@@ -165,10 +165,10 @@ final class SourceRemovalCheck {
     }
 
     /** Returns a message for each kind of difference. */
-    List<String> refusals() {
-        List<String> refusals = new ArrayList<>();
+    List<String> rejections() {
+        List<String> rejections = new ArrayList<>();
         if (!commands.isEmpty()) {
-            refusals.add(
+            rejections.add(
                     "this store has events or deadlines that the source of the file seems to have"
                         + " deleted, trimmed or canceled, and an import deletes nothing. To keep"
                         + " them, add --keep-deleted. If this store is a copy of that source, and"
@@ -177,7 +177,7 @@ final class SourceRemovalCheck {
                             + RedisCliCommand.list(commands.stream().sorted().toList()));
         }
         if (!expiredPrefixes.isEmpty()) {
-            refusals.add(
+            rejections.add(
                     "this store has events that seem to have expired in the source of the file, in"
                             + " the"
                             + " streams %s. To keep them until they expire here, add --keep-deleted."
@@ -186,6 +186,6 @@ final class SourceRemovalCheck {
                                                     String.join(", ", expiredPrefixes)))
                             + " Otherwise import the file into an empty store");
         }
-        return refusals;
+        return rejections;
     }
 }

@@ -41,7 +41,7 @@ final class SourceTrims {
     /** Takes the line of an expiry tombstone. */
     void add(EventLine line, PartitionKeyMapper keys) {
         Tombstone tombstone = Tombstone.parse(line.partitionId(), 0, 0, 0, line.payload());
-        if (tombstone == null || tombstone.isBookkeeping()) {
+        if (tombstone == null || tombstone.coversOnlySystemRecords()) {
             return;
         }
         long latest = TrimTombstoneMetadata.parse(line.payload()).latestMillis();
@@ -61,10 +61,10 @@ final class SourceTrims {
         }
         long last = tombstone.lastVersion();
         try {
-            UUID key = keys.remap(stream, Tombstone.keyIn(line.payload()).toUuid());
+            UUID key = keys.remap(stream, Tombstone.parsePartitionKey(line.payload()).toUuid());
             byStream.merge(
                     new StreamRef(stream, key),
-                    new Trim(last, tombstone.endsLife() ? last : -1, latest),
+                    new Trim(last, tombstone.deletesStream() ? last : -1, latest),
                     Trim::merge);
         } catch (IOException | BadLineException | IllegalArgumentException _) {
             // The tombstone names no stream that is imported.

@@ -128,10 +128,10 @@ final class StoreComparisonCheck {
     }
 
     /** Returns a message for each difference that the operator has not accepted. */
-    List<String> refusals() {
-        List<String> refusals = new ArrayList<>(removals.refusals());
+    List<String> rejections() {
+        List<String> rejections = new ArrayList<>(removals.rejections());
         if (!renumbered.isEmpty() && !job.options().renumbers()) {
-            refusals.add(
+            rejections.add(
                     "these streams would get other versions than in the source, where readers may"
                             + " have stored them:%s%n".formatted(StreamRef.list(renumbered))
                             + "The source has trimmed, deleted or lost their earlier events, or the"
@@ -139,6 +139,6 @@ final class StoreComparisonCheck {
                             + " add --renumber to accept new versions. To keep the versions of"
                             + " trimmed streams, use backup and restore");
         }
-        return refusals;
+        return rejections;
     }
 }

@@ -17,7 +17,7 @@ record SystemLineCheck(
         DeadlineImporter deadlines) {
 
     /** Returns a message for each reason not to import the file. */
-    List<String> refusals() throws IOException {
+    List<String> rejections() throws IOException {
         ImportOptions options = job.options();
         ImportFileSummary prescan = job.prescan();
         boolean canExpire = StreamBounds.canExpire(job.link());
@@ -43,18 +43,18 @@ record SystemLineCheck(
                         deadlineCheck.compare(batch);
                     });
         }
-        List<String> refusals = new ArrayList<>(erasures.refusals());
+        List<String> rejections = new ArrayList<>(erasures.rejections());
         CheckpointImporter checkpoints = lines.checkpoints();
         if (options.unfinished() == null) {
-            refusals.addAll(checkpoints.unfinishedConsumers(job.link()));
+            rejections.addAll(checkpoints.unfinishedConsumers(job.link()));
         }
-        refusals.addAll(
-                new ExistingConsumerCheck(job, reimports).refusals(checkpoints.newestLines()));
+        rejections.addAll(
+                new ExistingConsumerCheck(job, reimports).rejections(checkpoints.newestLines()));
         if (!options.appendsOlder()) {
-            refusals.addAll(reimports.refusals());
+            rejections.addAll(reimports.rejections());
         }
-        refusals.addAll(snapshots.expect(dryRun.snapshots()));
-        refusals.addAll(deadlineCheck.refusals(erasures));
-        return refusals;
+        rejections.addAll(snapshots.expect(dryRun.snapshots()));
+        rejections.addAll(deadlineCheck.rejections(erasures));
+        return rejections;
     }
 }

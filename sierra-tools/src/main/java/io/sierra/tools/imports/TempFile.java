@@ -20,7 +20,7 @@ public final class TempFile implements AutoCloseable {
     public TempFile() throws IOException {
         channel =
                 FileChannel.open(
-                        InodeExhaustionDetector.explaining(
+                        InodeExhaustionDetector.runWithDiagnosis(
                                 () -> Files.createTempFile("sierradb-import", null)),
                         StandardOpenOption.READ,
                         StandardOpenOption.WRITE,

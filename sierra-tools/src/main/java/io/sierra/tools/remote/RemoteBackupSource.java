@@ -150,7 +150,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     }
 
     @Override
-    public Optional<UUID> lossId() {
+    public Optional<UUID> lastAcceptedLossId() {
         return Optional.ofNullable(lossId);
     }
 
@@ -159,7 +159,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     }
 
     @Override
-    public OptionalLong serverMillis() {
+    public OptionalLong serverTimeMillis() {
         return OptionalLong.of(serverOffsetMillis + steadyMillis());
     }
 
@@ -236,13 +236,13 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
         }
         FormatFeatures.requireKnown(features, "the server");
         StoreMetadata store =
-                StoreMetadata.ofEvents(
+                StoreMetadata.forLogicalCopy(
                                 UUID.fromString(
                                         reply.text(features.isEmpty() ? "store_id" : "store")),
                                 ends.size(),
                                 Math.toIntExact(reply.number("num_buckets")),
                                 reply.number("segment_size_bytes"))
-                        .with(features);
+                        .withFeatures(features);
         boolean isOfOneInstant =
                 reply.get("one_instant") instanceof RespValue.Bool(boolean value) && value;
         return new Cut(store, List.copyOf(ends), isOfOneInstant);
@@ -254,7 +254,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     }
 
     @Override
-    public EventBackup.Cut cutAgain() throws IOException {
+    public EventBackup.Cut takeNewCut() throws IOException {
         RespValue.Dictionary reply = takeCut();
         Cut later = read(reply);
         if (!historyIn(reply, later).equals(history)) {
@@ -286,7 +286,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     }
 
     @Override
-    public Optional<RestoreOrigin.Chain> origin() {
+    public Optional<RestoreOrigin.Chain> restoreOrigin() {
         return origin;
     }
 
@@ -467,12 +467,13 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
         if (nextOf(page) >= end) {
             return true;
         }
-        ExpiredRange last = gone(partitionId, end - 1, end); // no tombstone follows lost events
+        ExpiredRange last =
+                expiredRange(partitionId, end - 1, end); // no tombstone follows lost events
         return last.lostSequence() != ExpiredRange.NONE;
     }
 
     @Override
-    public ExpiredRange gone(int partitionId, long first, long end) throws IOException {
+    public ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {
         RespValue.Dictionary range =
                 callOnPartition("ECUT", "GONE", partitionId, first, end).asDictionary();
         List<ExpiredRange.LastVersion> versions = new ArrayList<>();
@@ -490,7 +491,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     }
 
     @Override
-    public @Nullable LostEventRange lost(int partitionId, long sequence) throws IOException {
+    public @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
         if (!(callOnPartition("ECUT", "LOST", partitionId, sequence)
                 instanceof RespValue.Dictionary loss)) {
             return null;
@@ -521,7 +522,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
                 from,
                 "-",
                 "PARTITION_KEY",
-                Tombstone.keyOf(partitionId).toString(),
+                Tombstone.partitionKeyOf(partitionId).toString(),
                 "COUNT",
                 "" + count
             };

@@ -87,7 +87,7 @@ public record RemoteServer(
      * node. Returns the TLS wrapper, or without TLS the socket itself.
      */
     public Socket secure(Socket socket) throws IOException {
-        Socket secured = tls == null ? socket : tls.begin(socket, address.host());
+        Socket secured = tls == null ? socket : tls.startHandshake(socket, address.host());
         if (expected != null) {
             expected.verify(secured);
         }

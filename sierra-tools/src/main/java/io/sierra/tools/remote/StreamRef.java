@@ -58,7 +58,7 @@ public record StreamRef(String name, @Nullable UUID partitionKey) {
 
     /** Returns the stream whose snapshots this stream holds, or null if it holds no snapshots. */
     public @Nullable StreamRef base() {
-        StreamId base = SnapshotStreamNaming.baseOf(StreamId.of(name));
+        StreamId base = SnapshotStreamNaming.baseStreamOf(StreamId.of(name));
         if (base == null) {
             return null;
         }

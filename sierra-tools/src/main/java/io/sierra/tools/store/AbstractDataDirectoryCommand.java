@@ -81,13 +81,13 @@ public abstract class AbstractDataDirectoryCommand extends ToolCommand {
         ServerConfig loaded = SettingsLoader.loadOffline(host, configFile, flags);
         loaded.warnings().forEach(warning -> err().println("sierradb: " + warning));
         err().flush();
-        FileOwnership.useDataDirectory(loaded.settings().directory());
+        FileOwnership.setDataDirectory(loaded.settings().directory());
         return loaded;
     }
 
     /** Selects the owner of new files, for a command that works without the settings. */
     final void useLocalDataOwner() {
-        DataDirectoryOwnership.useForNewFiles(host, configFile, serverFlags);
+        DataDirectoryOwnership.applyToNewFiles(host, configFile, serverFlags);
     }
 
     /** Returns the settings for writing the segments of a backup to the data directory. */

@@ -209,7 +209,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
                             err())
                     .admit(store);
 
-            if (location.isContinuous()) {
+            if (location.hasContinuousBackup()) {
                 throw new CommandFailedException(
                         location
                                 + " holds a continuous backup: use --address, or a separate target"
@@ -218,7 +218,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
             BackupMethodValidator.checkForFiles(location, store);
             return runBackup(
                     location,
-                    store.meta().storeId(),
+                    store.metadata().storeId(),
                     (backups, progress) -> copyFiles(store, directory, backups, progress),
                     () -> recordBackupTime(directory));
         }
@@ -229,18 +229,18 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
             throws IOException {
         CommitKnowledge commits = CommitKnowledgeResolver.resolve(store, directory);
         if (commits instanceof CommitKnowledge.UnconfirmedNode(String reason)) {
-            progress.warning(
+            progress.onWarning(
                     "warning: the backup is PARTIAL, and may lack acknowledged events, because "
                             + reason
                             + ". Use `sierradb backup --address` to back up the whole cluster");
         }
-        return Backup.make(store, commits, backups, progress, InstantSource.system());
+        return Backup.create(store, commits, backups, progress, InstantSource.system());
     }
 
     /** Records the time of the backup for the server. Needs write permission on the store. */
     private void recordBackupTime(Path directory) {
         try {
-            new BackupTimestampFiles(directory).record(BackupKind.DIR, Instant.now());
+            new BackupTimestampFiles(directory).recordSuccess(BackupKind.DIR, Instant.now());
         } catch (IOException e) {
             err().printf(
                             "sierradb: warning: the backup is complete, but is not reported to"
@@ -255,7 +255,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
             throws IOException {
         try (RemoteBackupSource source = new RemoteBackupSource(server)) {
             RemoteBackupSource.Cut cut = source.cut();
-            boolean isContinuous = location.isContinuous();
+            boolean isContinuous = location.hasContinuousBackup();
             if (!isContinuous) {
                 BackupMethodValidator.checkForEvents(
                         location, cut.store().storeId(), source.history());
@@ -276,7 +276,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
                     location,
                     cut.store().storeId(),
                     (backups, progress) ->
-                            EventBackup.make(
+                            EventBackup.create(
                                     cut.store(),
                                     new EventBackup.Cut(
                                             cut.store().features(),
@@ -299,7 +299,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
         if (keep != null) {
             throw wrongUsage("--keep does not apply to a continuous backup: use --keep-days");
         }
-        location.directory().ifPresent(FileAccess::restrictContents); // deltas need no lock
+        location.directory().ifPresent(FileAccess::restrictAccessToContents); // deltas need no lock
         ContinuousBackup backup =
                 new ContinuousBackup(
                         location,
@@ -344,13 +344,13 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
         try {
             return attempt(location, storeId, action, onCompleted);
         } catch (IOException e) {
-            if (keep == null || !BackupTarget.meansFull(e.getMessage())) {
+            if (keep == null || !BackupTarget.isDiskFullMessage(e.getMessage())) {
                 throw e;
             }
             List<String> removed;
             try (BackupTarget backups = location.open()) {
-                backups.limitChecksumsTo(_ -> !skipChecksums);
-                removed = new BackupPruner(backups).pruneFull(storeId, keep);
+                backups.setChecksumFilter(_ -> !skipChecksums);
+                removed = new BackupPruner(backups).pruneWhenDiskFull(storeId, keep);
             }
             if (removed.isEmpty()) {
                 throw e;
@@ -369,7 +369,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
         try (BackupTarget backups = location.openOrCreate(storeId)) {
             BackupProgress progress =
                     new BackupProgress(err, progress(ProgressBar.Unit.BYTES), bytesPerSecond);
-            backups.limitChecksumsTo(_ -> !skipChecksums);
+            backups.setChecksumFilter(_ -> !skipChecksums);
             Backup.Result result;
             try {
                 result = action.run(backups, progress);
@@ -401,7 +401,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
                 out.flush();
                 return 1;
             }
-            if (progress.corruptionCount() == 0 && manifest.damages().isEmpty()) {
+            if (progress.corruptionCount() == 0 && manifest.corruptions().isEmpty()) {
                 out.flush();
                 OptionalInt kept = keep == null ? OptionalInt.empty() : OptionalInt.of(keep);
                 new BackupPruner(backups)

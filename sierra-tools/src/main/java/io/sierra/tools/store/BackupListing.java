@@ -22,7 +22,7 @@ final class BackupListing {
     /** Prints a line for each backup, and returns the exit code. */
     static int print(BackupTarget backups, boolean verifies, PrintWriter out, PrintWriter err)
             throws IOException {
-        BackupTarget.Contents contents = backups.contents();
+        BackupTarget.Contents contents = backups.readContents();
         Set<String> problems = new LinkedHashSet<>(contents.problems());
         if (verifies && contents.readable().isEmpty()) {
             problems.add("the target contains no backup that can be restored");
@@ -31,17 +31,17 @@ final class BackupListing {
         BackupEventCounter events = new BackupEventCounter(backups);
         Map<SegmentCopy, Optional<String>> checked = new HashMap<>();
         for (BackupManifest manifest : contents.readable()) {
-            List<String> found = new ArrayList<>(manifest.damages());
-            Optional<String> unknownLag = points.unknownLagIn(manifest);
+            List<String> found = new ArrayList<>(manifest.corruptions());
+            Optional<String> unknownLag = points.describeUnknownLag(manifest);
             if (verifies) {
                 unknownLag.ifPresent(found::add);
                 for (SegmentCopy copy : manifest.segments()) {
                     if (!copy.file().isEmpty() && !checked.containsKey(copy)) {
-                        checked.put(copy, backups.problemOf(copy));
+                        checked.put(copy, backups.verifyCopy(copy));
                     }
                     checked.getOrDefault(copy, Optional.empty()).ifPresent(found::add);
                 }
-                if (!found.isEmpty() && backups.isRemoved(manifest)) {
+                if (!found.isEmpty() && backups.isPruned(manifest)) {
                     continue;
                 }
                 problems.addAll(found);
@@ -54,17 +54,17 @@ final class BackupListing {
                     manifest.lengthBytes(),
                     backups.isPartial(manifest.id())
                             ? ", PARTIAL"
-                            : points.laggingIn(manifest).isEmpty() && unknownLag.isEmpty()
+                            : points.laggingPartitionsIn(manifest).isEmpty() && unknownLag.isEmpty()
                                     ? ""
                                     : ", INCOMPLETE",
                     !found.isEmpty() ? ", DAMAGED" : verifies ? ", verified" : "");
             out.flush();
         }
-        points.range().ifPresent(out::println);
+        points.describeRange().ifPresent(out::println);
         out.flush();
         if (verifies) {
             problems.addAll(points.verify());
-            points.newest().flatMap(RecoveryPoints::clockProblem).ifPresent(problems::add);
+            points.newestTime().flatMap(RecoveryPoints::describeClockSkew).ifPresent(problems::add);
         }
         problems.forEach(err::println);
         err.flush();

@@ -23,7 +23,7 @@ final class BackupMethodValidator {
 
     /** Rejects a backup with {@code --dir} if the target has this store's network backups. */
     static void checkForFiles(BackupTargetLocation target, StoreFiles store) throws IOException {
-        UUID ownId = store.meta().storeId();
+        UUID ownId = store.metadata().storeId();
         Optional<UUID> found = storeIn(target).map(StoreMetadata::storeId);
         if (found.isEmpty() || found.get().equals(ownId)) {
             return;
@@ -31,7 +31,7 @@ final class BackupMethodValidator {
 
         if (found.get().equals(otherMethodsId(ownId))
                 || found.equals(clusterStoreId(store).map(BackupMethodValidator::otherMethodsId))) {
-            boolean isRestored = HistoryIdFile.HISTORY.of(store.device()).isPresent();
+            boolean isRestored = HistoryIdFile.HISTORY.read(store.device()).isPresent();
             throw isRestored
                     ? restoredStoreError(target)
                     : mixedMethodsError(target, "--dir", "--address");
@@ -55,12 +55,14 @@ final class BackupMethodValidator {
     }
 
     private static UUID otherMethodsId(UUID storeId) {
-        return StoreMetadata.storeIdOfEvents(storeId); // the mapping is its own inverse
+        return StoreMetadata.storeIdOfLogicalCopy(storeId); // the mapping is its own inverse
     }
 
     private static Optional<StoreMetadata> storeIn(BackupTargetLocation target) {
         try (BackupTarget backups = target.open()) {
-            return backups.contents().readable().stream().findFirst().map(BackupManifest::store);
+            return backups.readContents().readable().stream()
+                    .findFirst()
+                    .map(BackupManifest::store);
         } catch (IOException _) {
             return Optional.empty(); // a new target, or a problem that the backup reports
         }

@@ -57,14 +57,14 @@ final class BackupOverwriteGuard {
                     "the node is still copying the files of another node: run the backup again"
                             + " when the copy is complete (see 'sierradb cluster status')");
         }
-        UUID storeId = store.meta().storeId();
-        if (RestoreDrillArchiveGuard.isMarked(store.device())) {
+        UUID storeId = store.metadata().storeId();
+        if (RestoreDrillArchiveGuard.hasDrillMarker(store.device())) {
             new RestoreDrillBackupGuard(location).admit(store);
         }
         // Check before locking, because a target that is too full to lock is pruned.
-        try (BackupTarget target = location.view()) {
+        try (BackupTarget target = location.openUnlocked()) {
             if (target.baseIds().isEmpty() && target.storeId().equals(Optional.of(storeId))) {
-                target.requireNoSiblingOf(store.device());
+                target.requireNoBackupsOfClone(store.device());
             }
         }
     }
@@ -91,8 +91,9 @@ final class BackupOverwriteGuard {
      * @return true if the store is now sealed
      */
     boolean sealIfReplaced(RemoteBackupSource source) throws IOException {
-        try (BackupTarget target = location.view()) {
-            Optional<Instant> takeover = new ReplacedStores(target).takeoverOf(source.history());
+        try (BackupTarget target = location.openUnlocked()) {
+            Optional<Instant> takeover =
+                    new ReplacedStores(target).takeoverTimeOf(source.history());
             return takeover.isPresent() && source.seal(takeover.get());
         }
     }
@@ -145,15 +146,15 @@ final class BackupOverwriteGuard {
     }
 
     private void checkTakeover(RemoteBackupSource source) throws IOException {
-        try (BackupTarget target = location.view()) {
+        try (BackupTarget target = location.openUnlocked()) {
             if (isAsItWas
                     && !BackupTargetLineageCheck.isOwner(
-                            target, location.log(), source.history())) {
+                            target, location.deltaLog(), source.history())) {
                 requireNoUndoneErasures(target, source);
             }
             BackupTargetLineageCheck check =
                     new BackupTargetLineageCheck(
-                            target, location.log(), source, source.cut().ends());
+                            target, location.deltaLog(), source, source.cut().ends());
             BackupTargetLineageCheck.Verdict verdict =
                     check.run(source.cut().store().storeId(), source.history());
             switch (verdict) {
@@ -174,7 +175,7 @@ final class BackupOverwriteGuard {
 
     private void warnOfUnrelatedStore(BackupTarget target) throws IOException {
         RecoveryPoints points = new RecoveryPoints(target);
-        Optional<Instant> newest = points.newest();
+        Optional<Instant> newest = points.newestTime();
         err.printf(
                 "sierradb: WARNING: the store appears to be unrelated to the backups in %s. After"
                         + " the takeover, a restore returns only the events of this store. Until"
@@ -184,7 +185,7 @@ final class BackupOverwriteGuard {
                 ShellQuoting.of(location),
                 newest.isPresent()
                         ? "--to-time " + newest.get()
-                        : "--backup " + points.startIdOf(Optional.empty()));
+                        : "--backup " + points.baseBackupIdFor(Optional.empty()));
         err.flush();
     }
 }

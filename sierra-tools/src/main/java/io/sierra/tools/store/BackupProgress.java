@@ -53,7 +53,7 @@ final class BackupProgress implements BackupListener, AutoCloseable {
                                         FileAccess.newOutputStream(path),
                                         /* autoFlush= */ true,
                                         UTF_8);
-                        FileOwnership.assign(path);
+                        FileOwnership.assignOwner(path);
                         first.forEach(file::println);
                     }
                     file.println(ControlCharacters.escape(line));
@@ -89,12 +89,12 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     }
 
     @Override
-    public void planned(long lengthBytes) {
+    public void onBytesPlanned(long lengthBytes) {
         plannedBytes = lengthBytes;
     }
 
     @Override
-    public void read(long lengthBytes) {
+    public void onBytesRead(long lengthBytes) {
         readBytes += lengthBytes;
         progress.update(readBytes / passes, plannedBytes == 0 ? Double.NaN : fraction());
         throttle.await(readBytes, progress.seconds());
@@ -105,7 +105,7 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     }
 
     @Override
-    public void damaged(String problem) {
+    public void onCorruption(String problem) {
         corruptionCount++;
         progress.clear();
         err.println("corrupt: " + ControlCharacters.escape(problem));
@@ -113,7 +113,7 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     }
 
     @Override
-    public void notReused(String problem) {
+    public void onFileNotReused(String problem) {
         progress.clear();
         err.printf(
                 "sierradb: warning: %s. The new backup does not depend on that data; check the"
@@ -123,7 +123,7 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     }
 
     @Override
-    public void warning(String problem) {
+    public void onWarning(String problem) {
         progress.clear();
         err.println(
                 "sierradb: "
@@ -134,9 +134,9 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     }
 
     @Override
-    public void incomplete(String problem) {
+    public void onIncomplete(String problem) {
         if (shortcomings.add(problem) && !reported.contains(problem)) {
-            warning(problem);
+            onWarning(problem);
         }
     }
 
@@ -166,17 +166,17 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     }
 
     @Override
-    public void applied(String deletion) {
+    public void onDeletionApplied(String deletion) {
         applied.add(deletion);
     }
 
     @Override
-    public void skipped(String deletion) {
+    public void onDeletionSkipped(String deletion) {
         skipped.add(deletion);
     }
 
     @Override
-    public void ofAnotherHistory(String backupId) {
+    public void onDivergedBackup(String backupId) {
         progress.clear();
         err.printf(
                 "note: the history of backup %s has diverged from the restored backup, so its"

@@ -25,14 +25,14 @@ final class CommitKnowledgeResolver {
     private CommitKnowledgeResolver() {}
 
     static CommitKnowledge resolve(StoreFiles store, Path directory) throws IOException {
-        if (DirectoryRole.of(store.device()).mayRunAlone()) {
+        if (DirectoryRole.of(store.device()).mayRunStandalone()) {
             return new CommitKnowledge.SingleServer();
         }
         if (MissingPartitionsWarning.mayLackPartitions(store)) {
             return new UnconfirmedNode("the node may not replicate every partition");
         }
         try {
-            if (store.holder().isEmpty()) {
+            if (store.lockHolder().isEmpty()) {
                 return new UnconfirmedNode("the node is stopped");
             }
             Optional<List<Long>> ends = ask(new BackupRequestFiles(directory));
@@ -54,12 +54,12 @@ final class CommitKnowledgeResolver {
     private static Optional<List<Long>> ask(BackupRequestFiles files)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
-        String id = files.create();
+        String id = files.createRequest();
         try {
             while (files.isPending(id) && System.nanoTime() - start < TIMEOUT.toNanos()) {
                 Thread.sleep(POLL_INTERVAL);
             }
-            return files.replyTo(id);
+            return files.readReply(id);
         } finally {
             files.deleteRequest(id);
             files.deleteReply(id);

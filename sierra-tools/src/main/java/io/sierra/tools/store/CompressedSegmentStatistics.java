@@ -16,10 +16,10 @@ record CompressedSegmentStatistics(
 
     static CompressedSegmentStatistics of(StoreFiles store) throws IOException {
         CompressedSegmentStatistics total = new CompressedSegmentStatistics(0, 0, 0);
-        if (!store.meta().features().contains(FormatFeatures.COMPRESSED)) {
+        if (!store.metadata().features().contains(FormatFeatures.COMPRESSED)) {
             return total;
         }
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             for (SegmentFile segment : store.segments(bucketId)) {
                 total = segment.hasFrames() ? total.plus(store, segment) : total;
             }
@@ -30,12 +30,12 @@ record CompressedSegmentStatistics(
     private CompressedSegmentStatistics plus(StoreFiles store, SegmentFile segment)
             throws IOException {
         try (DeviceFile file = store.device().openForReading(segment.id().dataFile())) {
-            return file.compression() == null
+            return file.compressedSegment() == null
                     ? this
                     : new CompressedSegmentStatistics(
                             segments + 1,
-                            storedBytes + file.stored().size(),
-                            logicalBytes + file.size() - FrameEncoder.lengthOfEmpty());
+                            storedBytes + file.physicalFile().size(),
+                            logicalBytes + file.size() - FrameEncoder.lengthOfEmptyFrame());
         }
     }
 }

@@ -70,12 +70,12 @@ final class ContinuousBackupRunner implements AutoCloseable {
         try {
             point = advance(Runnable::run);
         } catch (IOException e) {
-            if (!BackupTarget.meansFull(e.getMessage())) {
+            if (!BackupTarget.isDiskFullMessage(e.getMessage())) {
                 throw e;
             }
             point = advance(Runnable::run); // the failure has started the pruning
         }
-        if (!backup.maintain(Runnable::run, progress.get())) {
+        if (!backup.runMaintenance(Runnable::run, progress.get())) {
             point = advance(Runnable::run);
         }
         print(point);
@@ -139,9 +139,10 @@ final class ContinuousBackupRunner implements AutoCloseable {
         listener.continueAfter(earlier);
         try {
             ContinuousBackup.Point point =
-                    backup.advance(source.cut().store(), source.history(), source, listener);
+                    backup.backUpNewEvents(
+                            source.cut().store(), source.history(), source, listener);
             guard.onRecoveryPoint();
-            RecoveryPoints.clockProblem(point.time()).ifPresent(listener::incomplete);
+            RecoveryPoints.describeClockSkew(point.time()).ifPresent(listener::onIncomplete);
             return point;
         } catch (DivergedStoreException e) {
             if (guard.sealIfReplaced(source)) {
@@ -166,7 +167,7 @@ final class ContinuousBackupRunner implements AutoCloseable {
      */
     private boolean maintain(Executor executor) {
         try {
-            return backup.maintain(executor, progress.get());
+            return backup.runMaintenance(executor, progress.get());
         } catch (IOException e) {
             warn("cannot fold or prune the backups: ", e);
             return true;

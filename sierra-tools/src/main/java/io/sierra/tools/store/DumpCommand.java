@@ -165,10 +165,10 @@ final class DumpCommand extends AbstractDataDirectoryCommand {
 
     private void dumpStore(SegmentDumper dump, StoreFiles store) throws IOException {
         if (bucket != null) {
-            requireBelow("--bucket", bucket, store.meta().bucketCount());
+            requireBelow("--bucket", bucket, store.metadata().bucketCount());
             dump.bucket(store, bucket, segment);
         } else if (partition != null) {
-            requireBelow("--partition", partition, store.meta().partitionCount());
+            requireBelow("--partition", partition, store.metadata().partitionCount());
             dump.partition(store, partition);
         } else if (stream != null) {
             StreamId id = streamId(stream);
@@ -176,7 +176,7 @@ final class DumpCommand extends AbstractDataDirectoryCommand {
                     store,
                     id,
                     partitionKey == null
-                            ? store.meta().keyRule().keyOf(id)
+                            ? store.metadata().partitionKeyRule().keyOf(id)
                             : PartitionKey.of(partitionKey));
         }
     }

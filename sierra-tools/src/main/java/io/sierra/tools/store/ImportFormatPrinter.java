@@ -101,7 +101,7 @@ final class ImportFormatPrinter implements SegmentFramePrinter {
     public void frame(String file, FrameReader frame) {}
 
     @Override
-    public void damage(String file, CorruptRange damage) {}
+    public void corruption(String file, CorruptRange corruption) {}
 
     @Override
     public void missing(String file) {}

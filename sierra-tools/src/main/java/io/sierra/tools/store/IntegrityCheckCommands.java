@@ -99,9 +99,9 @@ final class IntegrityCheckCommands {
         StoreCheckTotals check(StoreFiles files, IntegrityCheckReport report) throws IOException {
             MetadataFileCheck smallFiles = new MetadataFileCheck(files, report);
             smallFiles.checkStore();
-            smallFiles.checkDerived("users.acl");
+            smallFiles.checkDerivedFile("users.acl");
             ClusterStateFile.checkAll(files.device(), smallFiles);
-            return new StoreCheck(files, report).verify(StoreCheck.threads());
+            return new StoreCheck(files, report).verify(StoreCheck.defaultThreadCount());
         }
 
         @Override

@@ -49,7 +49,7 @@ final class IntegrityCheckReport implements StoreCheckListener {
     }
 
     @Override
-    public void read(long lengthBytes) {
+    public void onBytesRead(long lengthBytes) {
         long read;
         double seconds;
         synchronized (this) {
@@ -63,14 +63,14 @@ final class IntegrityCheckReport implements StoreCheckListener {
     }
 
     @Override
-    public synchronized void found(StoreCheckFinding finding) {
+    public synchronized void onFinding(StoreCheckFinding finding) {
         if (findingCount++ >= MAX_FINDINGS) {
             return;
         }
         findings.add(finding);
         if (!json) {
             print(label(finding) + ": " + finding.problem());
-            finding.lostLines().forEach(lost -> print("  lost: " + lost));
+            finding.describeLosses().forEach(lost -> print("  lost: " + lost));
         }
     }
 
@@ -89,7 +89,7 @@ final class IntegrityCheckReport implements StoreCheckListener {
     }
 
     @Override
-    public synchronized void noted(String note) {
+    public synchronized void onNote(String note) {
         notes.add(note);
         if (!json) {
             print("note: " + note);

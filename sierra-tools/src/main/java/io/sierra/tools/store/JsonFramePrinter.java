@@ -34,7 +34,7 @@ final class JsonFramePrinter implements SegmentFramePrinter {
         json.writeNumberField("length", frame.lengthBytes());
         json.writeStringField("header_checksum", hex(frame.storedHeaderChecksum()));
         json.writeStringField("body_checksum", hex(frame.storedBodyChecksum()));
-        json.writeNumberField("durable_end", frame.durableEnd());
+        json.writeNumberField("durable_end", frame.durableEndOffset());
         switch (frame.kind()) {
             case EVENTS, ERASED, TERM_START, CONFIGURATION -> {
                 json.writeNumberField("partition", frame.partitionId());
@@ -43,7 +43,7 @@ final class JsonFramePrinter implements SegmentFramePrinter {
                 json.writeNumberField("first_sequence", frame.firstSequence());
                 json.writeNumberField("event_count", frame.eventCount());
                 json.writeNumberField("watermark", frame.watermark());
-                json.writeStringField("chain", hex(frame.chain()));
+                json.writeStringField("chain", hex(frame.chainDigest()));
                 json.writeStringField("digest", hex(frame.digest()));
                 json.writeStringField("transaction_id", transactionId(frame).toString());
                 json.writeStringField("partition_key", frame.partitionKey().toString());
@@ -62,10 +62,10 @@ final class JsonFramePrinter implements SegmentFramePrinter {
                 json.writeNumberField("term", frame.term());
                 json.writeNumberField("first_sequence", frame.firstSequence());
                 json.writeNumberField("end_sequence", frame.endSequence());
-                if (frame.isJump()) {
+                if (frame.isSequenceJump()) {
                     json.writeBooleanField("jump", true);
                 }
-                json.writeStringField("chain", hex(frame.chain()));
+                json.writeStringField("chain", hex(frame.chainDigest()));
                 json.writeStringField("digest", hex(frame.digest()));
             }
             case DURABLE_END, FILLER, REPLICAS -> {}
@@ -81,7 +81,7 @@ final class JsonFramePrinter implements SegmentFramePrinter {
         json.writeNumberField("next_sequence", position.nextSequence());
         json.writeNumberField("watermark", position.watermark());
         json.writeStringField("digest", hex(position.digest()));
-        json.writeBooleanField("damaged", position.damaged());
+        json.writeBooleanField("damaged", position.corrupted());
         json.writeEndObject();
     }
 
@@ -101,11 +101,11 @@ final class JsonFramePrinter implements SegmentFramePrinter {
     }
 
     @Override
-    public void damage(String file, CorruptRange damage) throws IOException {
-        begin("damage", file, damage.start());
-        json.writeNumberField("end", damage.end());
-        json.writeStringField("problem", damage.problem());
-        CorruptRange.Header lost = damage.entry();
+    public void corruption(String file, CorruptRange corruption) throws IOException {
+        begin("damage", file, corruption.start());
+        json.writeNumberField("end", corruption.end());
+        json.writeStringField("problem", corruption.problem());
+        CorruptRange.Header lost = corruption.entryHeader();
         if (lost != null) {
             json.writeNumberField("partition", lost.partitionId());
             json.writeNumberField("last_log_index", lost.lastLogIndex());

@@ -51,7 +51,7 @@ final class MissingPartitionsWarning {
 
     static boolean mayLackPartitions(StoreFiles store) {
         try {
-            if (DirectoryRole.of(store.device()).mayRunAlone()) {
+            if (DirectoryRole.of(store.device()).mayRunStandalone()) {
                 return false;
             }
             NodeIdentity identity = NodeIdentity.read(store.device());
@@ -59,13 +59,13 @@ final class MissingPartitionsWarning {
                     ClusterSize.read(store.device(), identity, new ClusterSize.Wanted(0, 0));
             List<Integer> nodes =
                     TopologyAgreement.read(store.device(), identity.clusterId())
-                            .nodesAt(size.nodeCount());
+                            .nodesForClusterSize(size.nodeCount());
             RemovedReplicas removed = new RemovedReplicas();
             removed.load(store.device(), identity.clusterId());
             return size.nodeCount() > size.replicationFactor()
                     || (size.isAgreed() && !nodes.contains(identity.nodeIndex()))
-                    || IntStream.range(0, store.meta().partitioning().partitionCount())
-                            .anyMatch(id -> removed.of(id) != null);
+                    || IntStream.range(0, store.metadata().partitioning().partitionCount())
+                            .anyMatch(id -> removed.removalOf(id) != null);
         } catch (IOException _) {
             return true; // a lost or corrupt cluster file must not prevent a backup
         }

@@ -14,7 +14,7 @@ final class ReadProgressBar implements ScanProgress {
     }
 
     @Override
-    public synchronized void plan(long lengthBytes) {
+    public synchronized void addPlannedBytes(long lengthBytes) {
         plannedBytes += lengthBytes;
     }
 

@@ -66,7 +66,7 @@ final class ReindexCommand extends AbstractDataDirectoryCommand {
     public Integer call() throws IOException, SettingsException {
         PrintWriter out = out();
         try (StoreFiles store = openStore()) {
-            buckets.forEach(id -> requireBelow("--bucket", id, store.meta().bucketCount()));
+            buckets.forEach(id -> requireBelow("--bucket", id, store.metadata().bucketCount()));
             lock(store);
             ReindexPlan plan = plan(store);
             ProgressBar progress = progress(ProgressBar.Unit.BYTES);
@@ -87,7 +87,7 @@ final class ReindexCommand extends AbstractDataDirectoryCommand {
         Map<Integer, List<SegmentFile>> sealed = new TreeMap<>();
         List<Integer> chosen =
                 buckets.isEmpty()
-                        ? IntStream.range(0, store.meta().bucketCount()).boxed().toList()
+                        ? IntStream.range(0, store.metadata().bucketCount()).boxed().toList()
                         : buckets;
         for (int bucketId : chosen) {
             List<SegmentFile> segments = store.segments(bucketId);
@@ -111,7 +111,7 @@ final class ReindexCommand extends AbstractDataDirectoryCommand {
             try (BucketReindexer reindex =
                     new BucketReindexer(
                             store.device(),
-                            store.meta().storeId(),
+                            store.metadata().storeId(),
                             bucket.getKey(),
                             store.partitionIds(bucket.getKey()))) {
                 for (SegmentFile segment : bucket.getValue()) {
@@ -120,9 +120,9 @@ final class ReindexCommand extends AbstractDataDirectoryCommand {
                     progress.update(done, (double) done / plan.lengthBytes());
                 }
                 reindex.finish();
-                offlineReasons.putAll(reindex.damages());
-                if (store.meta().features().contains(FormatFeatures.REPLICAS)) {
-                    StoreHealer.healAtStartup(
+                offlineReasons.putAll(reindex.corruptionByPartition());
+                if (store.metadata().features().contains(FormatFeatures.REPLICAS)) {
+                    StoreHealer.scheduleHealingAtStartup(
                             store,
                             bucket.getKey(),
                             corruptSegments(store, bucket.getValue(), reindex));
@@ -137,7 +137,7 @@ final class ReindexCommand extends AbstractDataDirectoryCommand {
             throws IOException {
         Set<Integer> corrupt = new TreeSet<>(reindex.corruptSegments());
         for (SegmentFile segment : rebuilt) {
-            if (store.headerDamage(segment.id()) != null) {
+            if (store.headerCorruption(segment.id()) != null) {
                 corrupt.add(segment.id().segmentNumber());
             }
         }

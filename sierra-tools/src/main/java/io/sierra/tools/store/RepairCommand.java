@@ -139,7 +139,7 @@ final class RepairCommand extends AbstractDataDirectoryCommand {
             out().println(
                             "the replaced files were saved in "
                                     + store.describe(savedFilesDirectory));
-            if (store.meta().features().contains(FormatFeatures.ERASURES)) {
+            if (store.metadata().features().contains(FormatFeatures.ERASURES)) {
                 out().println(
                                 "the server deletes the saved segments when it starts, because"
                                         + " they may hold erased events");
@@ -155,10 +155,10 @@ final class RepairCommand extends AbstractDataDirectoryCommand {
         try (BackupProgress progress =
                 new BackupProgress(
                         err(), progress(ProgressBar.Unit.BYTES), ReadThrottle.UNLIMITED)) {
-            progress.planned(RepairExecutor.plannedBytes(store, plan));
+            progress.onBytesPlanned(RepairExecutor.plannedBytes(store, plan));
             // A drill is recognized by the mark in its data directory.
             String saved =
-                    RepairExecutor.carryOut(
+                    RepairExecutor.execute(
                             store,
                             plan,
                             Instant.now(),
@@ -173,10 +173,10 @@ final class RepairCommand extends AbstractDataDirectoryCommand {
     private static boolean mayHoldMore(
             BackupTargetLocation location, BackupTarget backups, StoreFiles store)
             throws IOException {
-        return location.isContinuous()
+        return location.hasContinuousBackup()
                 || !CloneId.matches(store.device(), backups.device())
-                || backups.contents().readable().stream()
-                        .anyMatch(backup -> !backup.storeId().equals(store.meta().storeId()));
+                || backups.readContents().readable().stream()
+                        .anyMatch(backup -> !backup.storeId().equals(store.metadata().storeId()));
     }
 
     private String restoreAdvice(Path directory) {
@@ -206,7 +206,7 @@ repair cannot use the backups in %s, because they were made with --address, or o
 
     private ReadProgressBar newProgress(long plannedBytes) {
         ReadProgressBar progress = new ReadProgressBar(progress(ProgressBar.Unit.BYTES));
-        progress.plan(plannedBytes);
+        progress.addPlannedBytes(plannedBytes);
         return progress;
     }
 
@@ -220,7 +220,8 @@ repair cannot use the backups in %s, because they were made with --address, or o
                             false,
                             planned,
                             ReadThrottle.UNLIMITED);
-            return report.end(new StoreCheck(store, report).verify(StoreCheck.threads()));
+            return report.end(
+                    new StoreCheck(store, report).verify(StoreCheck.defaultThreadCount()));
         }
     }
 }

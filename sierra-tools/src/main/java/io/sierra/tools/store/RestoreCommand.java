@@ -200,13 +200,15 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
         try (BackupTargetLocation location = openTarget();
                 BackupTarget backups = location.open()) {
             if (backup == null) {
-                new RecoveryPoints(backups).skippedPartialId(time).ifPresent(this::warnOfSkipped);
+                new RecoveryPoints(backups)
+                        .skippedPartialBackupId(time)
+                        .ifPresent(this::warnOfSkipped);
             }
             return restore(
                     backups,
                     request(backups, time, settingsOf(config, isDrill)),
                     config.settings().directory(),
-                    time.isPresent() || location.isContinuous());
+                    time.isPresent() || location.hasContinuousBackup());
         }
     }
 
@@ -274,7 +276,7 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
                 Device device = RestoreDirectory.open(directory);
                 BackupProgress progress = startProgress()) {
             new RecoveryPoints(backups)
-                    .skippedPartialId(Optional.empty())
+                    .skippedPartialBackupId(Optional.empty())
                     .ifPresent(this::warnOfSkipped);
             StandbyDataDirectory.Status status =
                     new StandbyDataDirectory(backups, device, settings, progress)
@@ -301,11 +303,11 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
                         ? PostBackupDeletionPolicy.ERASURES
                         : PostBackupDeletionPolicy.ALL;
         return new Restore.Request(
-                backup == null ? new RecoveryPoints(backups).startIdOf(time) : backup,
+                backup == null ? new RecoveryPoints(backups).baseBackupIdFor(time) : backup,
                 until,
                 skipLaterDeletions ? PostBackupDeletionPolicy.NONE : applied,
                 salvages,
-                keepsSequences ? settings.keepingSequences() : settings);
+                keepsSequences ? settings.withoutSequenceJumps() : settings);
     }
 
     private int restore(
@@ -315,11 +317,11 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
         RestoreReport report = report(directory, isByTime);
         Optional<Instant> newest =
                 toTime != null || backup != null
-                        ? new RecoveryPoints(backups).newest()
+                        ? new RecoveryPoints(backups).newestTime()
                         : Optional.empty();
         List<RestoreProblem> problems = new ArrayList<>();
         if (toTime != null) {
-            newest.flatMap(RecoveryPoints::clockProblem)
+            newest.flatMap(RecoveryPoints::describeClockSkew)
                     .map(RestoreProblem.FutureRecoveryPoint::new)
                     .ifPresent(problems::add);
         }

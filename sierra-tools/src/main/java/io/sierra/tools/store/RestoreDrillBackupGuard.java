@@ -33,16 +33,16 @@ record RestoreDrillBackupGuard(BackupTargetLocation location) {
 
     void admit(StoreFiles store) throws IOException {
         Path directory = Path.of(store.describe(""));
-        UUID storeId = store.meta().storeId();
+        UUID storeId = store.metadata().storeId();
         BackupTimestampFiles times = new BackupTimestampFiles(directory);
         Optional<Instant> restoredAt = RestoreDrillBackupDetector.restoreTimeOf(directory);
         Proof proof =
                 target ->
                         restoredAt.isPresent()
                                 && new RestoreDrillBackupDetector(target, restoredAt.get())
-                                        .isOfFiles(store, times);
-        if (!claim(storeId, HistoryIdFile.HISTORY.of(directory).orElse(storeId), proof)) {
-            throw rejection(() -> times.expect(BackupKind.DIR));
+                                        .isNewestBackupFromDirectory(store, times);
+        if (!claim(storeId, HistoryIdFile.HISTORY.read(directory).orElse(storeId), proof)) {
+            throw rejection(() -> times.markExpected(BackupKind.DIR));
         }
     }
 
@@ -64,17 +64,18 @@ record RestoreDrillBackupGuard(BackupTargetLocation location) {
         Optional<Instant> restoredAt = source.drillTime();
         return restoredAt.isPresent()
                 && new RestoreDrillBackupDetector(target, restoredAt.get())
-                        .isOfServer(source, source.cut().ends());
+                        .isNewestBackupFromServer(source, source.cut().ends());
     }
 
     /** Returns false, without locking the target, if another store owns the target. */
     private boolean claim(UUID storeId, UUID history, Proof proof) throws IOException {
         String marker = "manifests/" + history + ".drill";
-        try (BackupTarget target = location.view()) {
+        try (BackupTarget target = location.openUnlocked()) {
             boolean isOwner =
                     target.baseIds().isEmpty()
                             ? target.device().exists(marker)
-                            : BackupTargetLineageCheck.isOwner(target, location.log(), history);
+                            : BackupTargetLineageCheck.isOwner(
+                                    target, location.deltaLog(), history);
             if (isOwner) {
                 return true;
             }

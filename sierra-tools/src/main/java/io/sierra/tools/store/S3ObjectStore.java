@@ -263,7 +263,7 @@ final class S3ObjectStore implements ObjectStore {
                     .filter(object ->
                             !object.key().endsWith("/")) // A folder made in a web console.
                     .map(this::toEntry)
-                    .filter(entry -> !OsGeneratedFileFilter.isForeignKey(entry.key()))
+                    .filter(entry -> !OsGeneratedFileFilter.isOsGeneratedKey(entry.key()))
                     .limit(limit)
                     .toList();
         } catch (SdkException e) {
@@ -342,7 +342,7 @@ final class S3ObjectStore implements ObjectStore {
                     + "; the object is archived: restore it with 'aws s3api restore-object', and"
                     + " exclude the target from archive storage classes and tiers";
         }
-        if (BackupTarget.meansFull(reason)) {
+        if (BackupTarget.isDiskFullMessage(reason)) {
             return reason + "; the bucket is full: raise its quota, or lower --keep-days or --keep";
         }
         return switch (rejection.statusCode()) {

@@ -81,16 +81,17 @@ final class SegmentDumper {
             if (logs.isEmpty()) {
                 onIsolated.run();
             }
-            reader.loadAll(segment, logs);
+            reader.loadAllTombstones(segment, logs);
         }
-        walk(path.toString(), segment.walk(path.toString(), progress), this::printFrame);
+        walk(path.toString(), segment.walkFrames(path.toString(), progress), this::printFrame);
     }
 
     private static List<List<StandaloneSegmentFile>> relatedLogs(
             StandaloneSegmentFile segment, @Nullable Path store) throws IOException {
-        List<List<StandaloneSegmentFile>> logs = new ArrayList<>(segment.enclosingLogs());
+        List<List<StandaloneSegmentFile>> logs =
+                new ArrayList<>(segment.findLogsContainingSegment());
         if (store != null) {
-            List<StandaloneSegmentFile> log = segment.logIn(store);
+            List<StandaloneSegmentFile> log = segment.relatedSegmentsIn(store);
             if (log.isEmpty() && logs.isEmpty()) {
                 throw new CommandFailedException(
                         segment.path() + " does not belong to the store in " + store);
@@ -129,7 +130,7 @@ final class SegmentDumper {
                             .formatted(bucketId, segmentNumber, segments.size() - 1));
         }
         if (withEvents) {
-            reader.loadPending(store, bucketId);
+            reader.loadPendingTombstones(store, bucketId);
         }
         walk(
                 store,
@@ -140,7 +141,7 @@ final class SegmentDumper {
     /** Prints the events of a partition whose sequences are in the range. */
     void partition(StoreFiles store, int partitionId) throws IOException {
         int bucketId = store.partitioning().bucketOf(partitionId);
-        reader.loadPending(store, bucketId);
+        reader.loadPendingTombstones(store, bucketId);
         List<SegmentFile> segments = new ArrayList<>();
         for (SegmentFile segment : store.segments(bucketId)) {
             if (mayHaveSequences(store, segment, partitionId)) {
@@ -155,7 +156,7 @@ final class SegmentDumper {
     void stream(StoreFiles store, StreamId streamId, PartitionKey key) throws IOException {
         int partitionId = store.partitioning().partitionOf(key);
         int bucketId = store.partitioning().bucketOf(partitionId);
-        reader.loadPending(store, bucketId);
+        reader.loadPendingTombstones(store, bucketId);
         StreamKey stream = StreamKey.of(streamId, partitionId);
         List<SegmentFile> segments = new ArrayList<>();
         for (SegmentFile segment : store.segments(bucketId)) {
@@ -218,7 +219,7 @@ final class SegmentDumper {
         public void frame(String file, FrameReader frame) {}
 
         @Override
-        public void damage(String file, CorruptRange damage) {}
+        public void corruption(String file, CorruptRange corruption) {}
 
         @Override
         public void missing(String file) {}
@@ -255,7 +256,7 @@ final class SegmentDumper {
 
     private void walk(StoreFiles store, List<SegmentFile> segments, FrameHandler handler)
             throws IOException {
-        segments.forEach(segment -> progress.plan(segment.lengthBytes()));
+        segments.forEach(segment -> progress.addPlannedBytes(segment.lengthBytes()));
         for (SegmentFile segment : segments) {
             walk(store, segment, handler);
         }
@@ -267,9 +268,9 @@ final class SegmentDumper {
         switch (segment.kind()) {
             case SEALED, OPEN -> {
                 if (!printsAsStored()) {
-                    reader.begin(store, segment);
+                    reader.beginSegment(store, segment);
                 }
-                walk(name, store.walk(segment, progress), handler);
+                walk(name, store.walkFrames(segment, progress), handler);
             }
             case NOT_BEGUN -> {}
             case MISSING -> {
@@ -282,10 +283,10 @@ final class SegmentDumper {
     private void walk(String name, FrameWalk frames, FrameHandler handler) throws IOException {
         try (frames) {
             while (frames.next()) {
-                CorruptRange damage = frames.damage();
-                if (damage != null) {
+                CorruptRange corruption = frames.corruptRange();
+                if (corruption != null) {
                     foundCorruption = true;
-                    printer.damage(name, damage);
+                    printer.corruption(name, corruption);
                 } else {
                     handler.handle(name, frames.frame());
                 }
@@ -311,7 +312,7 @@ final class SegmentDumper {
         if (!stored.kind().isLogEntry()) {
             return;
         }
-        FrameReader frame = printsAsStored() ? stored : reader.interpret(stored);
+        FrameReader frame = printsAsStored() ? stored : reader.applyTombstones(stored);
         if (frame != null) {
             frame.rewindEvents();
             while (frame.nextEvent()) {

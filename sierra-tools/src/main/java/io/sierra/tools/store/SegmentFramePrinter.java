@@ -16,7 +16,7 @@ interface SegmentFramePrinter {
     /** Prints the frame reader's current event. */
     void event(String file, FrameReader frame) throws IOException;
 
-    void damage(String file, CorruptRange damage) throws IOException;
+    void corruption(String file, CorruptRange corruption) throws IOException;
 
     void missing(String file) throws IOException;
 

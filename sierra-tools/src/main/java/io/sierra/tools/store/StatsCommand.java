@@ -54,7 +54,7 @@ final class StatsCommand extends AbstractDataDirectoryCommand {
         try (StoreFiles store = openStore()) {
             MissingPartitionsWarning.print(store, err());
             ReadProgressBar progress = new ReadProgressBar(progress(ProgressBar.Unit.BYTES));
-            progress.plan(StatsReader.plannedBytes(store));
+            progress.addPlannedBytes(StatsReader.plannedBytes(store));
             StoreStats stats = StatsReader.read(store, top, progress);
             progress.end();
             CompressedSegmentStatistics compressed = CompressedSegmentStatistics.of(store);
@@ -137,7 +137,7 @@ final class StatsCommand extends AbstractDataDirectoryCommand {
                     partition.partitionId(),
                     partition.bucketId(),
                     partition.events(),
-                    partition.damage().isEmpty() ? "" : "  offline: " + partition.damage());
+                    partition.corruption().isEmpty() ? "" : "  offline: " + partition.corruption());
         }
         if (!stats.largestStreams().isEmpty()) {
             out.printf("%n%9s %14s  %s%n", "partition", "events", "stream");

@@ -71,7 +71,7 @@ final class StoreFileSearch {
     private void searchNewFiles() throws IOException {
         Map<ListedFile, Long> sizes = new LinkedHashMap<>();
         list(Path.of(store.describe("")), sizes);
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             try {
                 for (String coldFile : ArchiveIntentLog.existingFiles(store.device(), bucketId)) {
                     list(Path.of(coldFile), sizes);
@@ -82,7 +82,7 @@ final class StoreFileSearch {
             }
         }
         sizes.keySet().removeAll(searched);
-        sizes.values().forEach(progress::plan);
+        sizes.values().forEach(progress::addPlannedBytes);
         sizes.forEach((file, size) -> {
             try {
                 if (contains(file.path)) {
@@ -136,23 +136,24 @@ final class StoreFileSearch {
     private void onUnreadable(Path path, IOException cause) {
         Path root = Path.of(store.describe(""));
         if (!path.startsWith(root)
-                || !OsGeneratedFileFilter.isForeignKey(root.relativize(path).toString())) {
+                || !OsGeneratedFileFilter.isOsGeneratedKey(root.relativize(path).toString())) {
             handle(path.toString(), cause);
         }
     }
 
     private boolean contains(Path path) throws IOException {
         Path root = Objects.requireNonNull(path.getRoot());
-        Device device = store.device().outside(root.toString());
+        Device device = store.device().openExternalDirectory(root.toString());
         // Temporary and quarantined copies of a segment have other names.
         try (DeviceFile file =
-                PackedSegmentFile.of(device.openForReading(root.relativize(path).toString()))) {
+                PackedSegmentFile.wrapIfPacked(
+                        device.openForReading(root.relativize(path).toString()))) {
             // The stored bytes of a compressed file include its dictionary.
-            if (text.isInFile(file.stored())
-                    || (file.compression() != null && text.isInFile(file))) {
+            if (text.matchesFile(file.physicalFile())
+                    || (file.compressedSegment() != null && text.matchesFile(file))) {
                 return true;
             }
-            if (file.hasReplacedBytes()) {
+            if (file.hadDecompressionErrors()) {
                 throw new IOException("a compressed record is corrupt; run sierradb verify");
             }
             return false;

@@ -38,7 +38,8 @@ final class TakeoverConfirmation {
     void confirmAndRecord(BackupTarget target, RemoteBackupSource source, boolean isRelated)
             throws IOException {
         ReplacedStores replaced = new ReplacedStores(target);
-        Optional<UUID> owner = replaced.owner().filter(id -> !id.equals(source.history()));
+        Optional<UUID> owner =
+                replaced.currentHistoryId().filter(id -> !id.equals(source.history()));
         if (owner.isEmpty()) {
             return;
         }
@@ -56,7 +57,7 @@ final class TakeoverConfirmation {
                         : "This takeover stops the backups of the store that writes to %s.%n",
                 location);
         Optional<RestoreOrigin.Chain> origin =
-                source.origin().filter(chain -> chain.history().equals(owner.get()));
+                source.restoreOrigin().filter(chain -> chain.history().equals(owner.get()));
         if (origin.isPresent()) {
             printEventsSince(origin.get());
         }
@@ -76,7 +77,7 @@ final class TakeoverConfirmation {
     }
 
     private void printEventsSince(RestoreOrigin.Chain origin) throws IOException {
-        long events = DeltasSinceRestore.read(location.log(), origin).events();
+        long events = DeltasSinceRestore.read(location.deltaLog(), origin).events();
         if (events == 0) {
             err.println("The old store has backed up no events since the restore.");
         } else {

@@ -36,7 +36,7 @@ final class TextFramePrinter implements SegmentFramePrinter {
                 frame.lengthBytes(),
                 frame.storedHeaderChecksum(),
                 frame.storedBodyChecksum(),
-                frame.durableEnd());
+                frame.durableEndOffset());
         switch (frame.kind()) {
             case EVENTS, ERASED, TERM_START, CONFIGURATION ->
                     out.printf(
@@ -48,7 +48,7 @@ final class TextFramePrinter implements SegmentFramePrinter {
                             frame.firstSequence(),
                             frame.firstSequence() + frame.eventCount() - 1,
                             frame.watermark(),
-                            frame.chain(),
+                            frame.chainDigest(),
                             frame.digest(),
                             transactionId(frame),
                             frame.partitionKey());
@@ -66,13 +66,13 @@ final class TextFramePrinter implements SegmentFramePrinter {
                             frame.term(),
                             frame.firstSequence(),
                             frame.endSequence() - 1,
-                            frame.isJump()
+                            frame.isSequenceJump()
                                     ? "jump of a restore"
                                     : "known versions "
-                                            + frame.lostVersions().stream()
+                                            + frame.lostStreamVersions().stream()
                                                     .mapToInt(Versions::count)
                                                     .sum(),
-                            frame.chain(),
+                            frame.chainDigest(),
                             frame.digest());
             case DURABLE_END, FILLER, REPLICAS -> out.println();
         }
@@ -88,7 +88,7 @@ final class TextFramePrinter implements SegmentFramePrinter {
                 position.nextSequence(),
                 position.watermark(),
                 position.digest(),
-                position.damaged() ? ", damaged" : "");
+                position.corrupted() ? ", damaged" : "");
     }
 
     @Override
@@ -123,16 +123,16 @@ final class TextFramePrinter implements SegmentFramePrinter {
     /** Returns the bytes as text if they are printable UTF-8, otherwise as base64. */
     private static String text(byte[] bytes) {
         return JsonPayloads.decode(bytes)
-                .filter(text -> !ControlCharacters.occurIn(text))
+                .filter(text -> !ControlCharacters.needsEscaping(text))
                 .orElseGet(() -> "base64 " + Base64.getEncoder().encodeToString(bytes));
     }
 
     @Override
-    public void damage(String file, CorruptRange damage) {
+    public void corruption(String file, CorruptRange corruption) {
         out.printf(
                 "%s @%d DAMAGED up to %d: %s%n",
-                file, damage.start(), damage.end(), damage.problem());
-        CorruptRange.Header lost = damage.entry();
+                file, corruption.start(), corruption.end(), corruption.problem());
+        CorruptRange.Header lost = corruption.entryHeader();
         if (lost != null) {
             out.printf(
                     "    according to its header: partition %d, log index %d, sequences %d to %d%n",

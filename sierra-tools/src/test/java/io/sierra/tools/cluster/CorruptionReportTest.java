@@ -105,7 +105,7 @@ final class CorruptionReportTest {
                         all,
                         all,
                         Set.of(),
-                        NodeContactAddress::plain,
+                        NodeContactAddress::forPlaintext,
                         Map.of(),
                         Set.of(),
                         problems);
@@ -118,7 +118,7 @@ final class CorruptionReportTest {
                         all.stream().filter(it -> !silent.contains(it.nodeIndex())).toList());
         new CorruptionReport(problems, planner.candidates()).print(out);
         new NodeReplacementReport(planner).print(out);
-        return text.toString() + online.unlessOffline(all.getFirst(), problems);
+        return text.toString() + online.withOfflineReplicaCheck(all.getFirst(), problems);
     }
 
     @Test

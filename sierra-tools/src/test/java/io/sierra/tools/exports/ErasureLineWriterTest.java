@@ -46,7 +46,7 @@ final class ErasureLineWriterTest {
                 payload.getBytes(UTF_8),
                 new byte[0],
                 new UUID(0, 1).toString(),
-                Tombstone.keyOf(0).toString(),
+                Tombstone.partitionKeyOf(0).toString(),
                 /* version= */ 0,
                 /* partitionId= */ 0,
                 /* sequence= */ 4);

@@ -51,9 +51,9 @@ final class EventLineWriterTest {
             write(payload, JsonPayloads.FACTORY.createGenerator(characters));
 
             assertThat(bytes.toString(UTF_8)).isEqualTo(characters.toString());
-            if (SimpleJsonRecognizer.is(text, 0, payload.length)) {
+            if (SimpleJsonRecognizer.isSimpleJson(text, 0, payload.length)) {
                 plain++;
-                assertThat(JsonValidator.portable().is(payload, payload.length))
+                assertThat(JsonValidator.strict().isValid(payload, payload.length))
                         .as(characters.toString())
                         .isTrue();
             }

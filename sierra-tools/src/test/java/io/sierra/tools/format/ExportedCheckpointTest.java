@@ -31,7 +31,7 @@ final class ExportedCheckpointTest {
 
     private static ExportedCheckpoint checkpoint() throws IOException {
         byte[] payload = STATE.getBytes(UTF_8);
-        return new GroupCheckpoint(GroupStateCodec.readAllFilters(payload), payload);
+        return new GroupCheckpoint(GroupStateCodec.readWithFilterHistory(payload), payload);
     }
 
     @Test

@@ -21,14 +21,15 @@ final class PlainTimestampTest {
                 "1970-01-01T00:00:00.999999999-00:30"
             })
     void everyChangeOfOneCharacter_agreesWithTheGeneralParser(String time) {
-        assertThat(PlainTimestamp.millisOf(time, ZONE)).isEqualTo(TimeParser.millisOf(time, ZONE));
+        assertThat(PlainTimestamp.millisOf(time, ZONE))
+                .isEqualTo(TimeParser.parseMillis(time, ZONE));
         for (int i = 0; i < time.length(); i++) {
             for (String other :
                     List.of("", "0", "2", "6", "9", "00", "-", "+", ":", ".", " ", "Z")) {
                 String text = time.substring(0, i) + other + time.substring(i + 1);
                 long millis = PlainTimestamp.millisOf(text, ZONE);
                 if (millis != PlainTimestamp.OTHER_FORM) {
-                    assertThat(millis).as(text).isEqualTo(TimeParser.millisOf(text, ZONE));
+                    assertThat(millis).as(text).isEqualTo(TimeParser.parseMillis(text, ZONE));
                 }
             }
         }

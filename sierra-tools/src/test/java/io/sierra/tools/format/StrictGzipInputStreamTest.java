@@ -81,10 +81,10 @@ final class StrictGzipInputStreamTest {
         "-1, the gzip data is corrupt"
     })
     void read_corruptSecondMember_throws(int offset, String problem) {
-        byte[] damaged = SECOND.clone();
-        damaged[offset < 0 ? damaged.length + offset : offset] ^= 0x55;
+        byte[] corrupted = SECOND.clone();
+        corrupted[offset < 0 ? corrupted.length + offset : offset] ^= 0x55;
 
-        assertFails(join(FIRST, damaged), problem);
+        assertFails(join(FIRST, corrupted), problem);
     }
 
     @Test

@@ -47,7 +47,7 @@ final class MissingPartitionsWarningTest {
         MissingPartitionsWarning.printForBackup(standalone, new PrintWriter(text));
         assertThat(text.toString()).isEmpty();
         MissingPartitionsWarning.printForBackup(
-                standalone.withAlso(FormatFeatures.REPLICAS), new PrintWriter(text));
+                standalone.withAddedFeature(FormatFeatures.REPLICAS), new PrintWriter(text));
         assertThat(text.toString()).contains("lacks events");
     }
 

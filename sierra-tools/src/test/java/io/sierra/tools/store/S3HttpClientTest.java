@@ -80,7 +80,7 @@ class S3HttpClientTest {
             isFull = true;
             assertThatThrownBy(() -> store.put("a", file))
                     .hasMessageContaining("XMinioAdminBucketQuotaExceeded")
-                    .matches(e -> BackupTarget.meansFull(e.getMessage()));
+                    .matches(e -> BackupTarget.isDiskFullMessage(e.getMessage()));
 
             isFull = false;
             store.put("a", file);

@@ -69,9 +69,9 @@ record SmallStoreFixture(Path directory) {
                 long end = store.engine().reader().watermark(id);
                 NewTombstone tombstone =
                         key.equals(deletedStreamKey)
-                                ? ExpiryTombstoneFactory.trimAll(
+                                ? ExpiryTombstoneFactory.createTrimAll(
                                         store.engine().reader(), id, stream, key, end, null, null)
-                                : ExpiryTombstoneFactory.trim(
+                                : ExpiryTombstoneFactory.createTrim(
                                         store.engine().reader(),
                                         id,
                                         stream,
@@ -80,7 +80,10 @@ record SmallStoreFixture(Path directory) {
                                         5,
                                         null,
                                         null);
-                append(store, Tombstone.keyOf(id), Objects.requireNonNull(tombstone).event());
+                append(
+                        store,
+                        Tombstone.partitionKeyOf(id),
+                        Objects.requireNonNull(tombstone).event());
             }
             for (int id = 0; id < store.partitioning().partitionCount(); id++) {
                 long end = store.engine().reader().watermark(id);
@@ -88,8 +91,9 @@ record SmallStoreFixture(Path directory) {
                     List<String> except = List.of("stream-1", "stream-2*", "stream-3*");
                     append(
                             store,
-                            Tombstone.keyOf(id),
-                            ExpiryTombstoneFactory.prefix(id, "stream-", except, 0, end));
+                            Tombstone.partitionKeyOf(id),
+                            ExpiryTombstoneFactory.createPrefixExpiry(
+                                    id, "stream-", except, 0, end));
                 }
             }
         }

@@ -80,7 +80,7 @@ final class ReplicaReader implements StubReader {
     /** Lists only the stream of the simulated group. */
     @Override
     public StreamListPage listStreams(StreamNameRange range, int count, long[] ends) {
-        StreamId id = GroupManager.streamOf(Setup.GROUP);
+        StreamId id = GroupManager.stateStreamOf(Setup.GROUP);
         PartitionKey key = id.defaultPartitionKey();
         int partitionId = log.partitioning.partitionOf(key);
         long version = streamVersion(id, key, ends[partitionId]);

@@ -42,7 +42,7 @@ final class SimulatedNode extends AbstractMemoryNode {
             for (int id = 0; id < ends.length; id++) {
                 reader.advance(id, ends[id]);
             }
-            commits.publishBatch(/* bucketId= */ 0);
+            commits.publishBatchCommitted(/* bucketId= */ 0);
         }
     }
 
@@ -66,7 +66,7 @@ final class SimulatedNode extends AbstractMemoryNode {
             result = log.append(request.partitionKey(), request.events());
         }
         awaitNetwork();
-        request.sink().completed(request, result);
+        request.sink().onCompleted(request, result);
         request.sink().flush();
         return null;
     }

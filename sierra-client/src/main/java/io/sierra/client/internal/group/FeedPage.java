@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A reply of {@code EFEED GROUP}, and the outcomes of its events, which the next poll reports. */
-public final class FeedPage {
+final class FeedPage {
     private static final int MAX_REASON_LENGTH = 256;
 
     private final List<StoredEvent> events;

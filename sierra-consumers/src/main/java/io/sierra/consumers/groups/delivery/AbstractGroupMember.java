@@ -72,7 +72,7 @@ public abstract class AbstractGroupMember implements GroupMember {
     private boolean isPaused;
     private boolean isFull;
 
-    /** The value of {@link Snapshot#moved} when checkpoints were last stored. */
+    /** The value of {@link Snapshot#checkpointProgress} when checkpoints were last stored. */
     private long storedProgress;
 
     /** Creates a member. {@code command} has its filter, and the start of a new group. */
@@ -121,7 +121,7 @@ public abstract class AbstractGroupMember implements GroupMember {
      * Narrows a filter so that it excludes the server's records that a subscription may receive but
      * a group may not. These records are excluded even if the group's prefix selects them.
      */
-    public static EventFilter withoutServerState(EventFilter wanted) {
+    public static EventFilter excludeInternalStreams(EventFilter wanted) {
         EventNameFilter states = new EventNameFilter(GroupManager.STATE_NAMES);
         byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
         return wanted.and(event -> {
@@ -130,7 +130,7 @@ public abstract class AbstractGroupMember implements GroupMember {
             boolean isOmitted =
                     Reader.GROUP.omits(kind)
                             && !Reader.SUBSCRIPTION.omits(kind)
-                            && (kind != SystemStreamKind.GROUP || states.contain(event));
+                            && (kind != SystemStreamKind.GROUP || states.matches(event));
             // Retries add records to a group's stream, which the server trims. The tombstones of
             // those trims are omitted, or retries would create further events for the members.
             Tombstone tombstone =
@@ -143,7 +143,7 @@ public abstract class AbstractGroupMember implements GroupMember {
     }
 
     /** Returns true for an event that the group has already handled under another filter. */
-    public final boolean isHandled(EventView event) {
+    public final boolean isAlreadyHandled(EventView event) {
         return isHandled.test(event);
     }
 
@@ -156,13 +156,13 @@ public abstract class AbstractGroupMember implements GroupMember {
     /** Acknowledges events, and has the group store a finished batch of retries. Never blocks. */
     protected final void acknowledgeThrough(long cursor) {
         if (tracker.acknowledge(cursor)) {
-            groups.lookSoon(groupName);
+            groups.requestRebalance(groupName);
         }
     }
 
-    /** See {@link GroupManager#reject}. Blocks. */
-    public final boolean store(RejectedPage page) throws GroupException, IOException {
-        return groups.reject(groupName, this, page);
+    /** See {@link GroupManager#storeRejections}. Blocks. */
+    public final boolean storeRejections(RejectedPage page) throws GroupException, IOException {
+        return groups.storeRejections(groupName, this, page);
     }
 
     public final String groupName() {
@@ -181,7 +181,7 @@ public abstract class AbstractGroupMember implements GroupMember {
 
     /** Returns a new group's start positions. Blocks. */
     protected long[] firstPositions() throws GroupException, IOException {
-        return groups.startsOf(command, subscriptions);
+        return groups.resolveStartSequences(command, subscriptions);
     }
 
     // ---- Called by the group
@@ -212,7 +212,7 @@ public abstract class AbstractGroupMember implements GroupMember {
     }
 
     @Override
-    public void setHandled(Predicate<EventView> isNowHandled) {
+    public void setAlreadyHandledFilter(Predicate<EventView> isNowHandled) {
         isHandled = isNowHandled;
     }
 
@@ -225,7 +225,7 @@ public abstract class AbstractGroupMember implements GroupMember {
     }
 
     @Override
-    public void giveUp(Set<Integer> partitionIds) {
+    public void revokePartitions(Set<Integer> partitionIds) {
         GroupInstruction.Revoke instruction = new GroupInstruction.Revoke(partitionIds);
         if (!instruction.equals(lastRevoke)) {
             lastRevoke = instruction;
@@ -239,76 +239,76 @@ public abstract class AbstractGroupMember implements GroupMember {
     }
 
     @Override
-    public Map<Integer, Long> givenUp(long generation) {
-        Snapshot now = tracker.snapshot();
+    public Map<Integer, Long> revokedCheckpoints(long generation) {
+        Snapshot now = tracker.currentState();
         // A queued instruction may return a revoked partition to this member. No partition is given
         // up until all instructions are applied, or two members could read it.
         return now.generation() == generation && now.instructions() == sentInstructions
-                ? now.givenUp()
+                ? now.revokedCheckpoints()
                 : Map.of();
     }
 
     @Override
-    public Map<Integer, Long> positions(long generation) {
-        Snapshot now = tracker.snapshot();
+    public Map<Integer, Long> checkpoints(long generation) {
+        Snapshot now = tracker.currentState();
         return now.generation() == generation ? now.positions() : Map.of();
     }
 
     @Override
-    public Map<Integer, Long> epochs() {
-        return tracker.snapshot().epochs();
+    public Map<Integer, Long> parkingEpochs() {
+        return tracker.currentState().epochs();
     }
 
     @Override
-    public void offerRetries(boolean isNowFull) {
-        if (isFull != isNowFull || !tracker.retryOffer().partitions().isEmpty()) {
+    public void deliverDueRetries(boolean isNowFull) {
+        if (isFull != isNowFull || !tracker.retryQuota().partitions().isEmpty()) {
             isFull = isNowFull;
             send(new GroupInstruction.OfferRetries(isFull));
         }
     }
 
     @Override
-    public List<StreamRetryProgress> streamProgress(long generation) {
-        Snapshot now = tracker.snapshot();
+    public List<StreamRetryProgress> retryProgress(long generation) {
+        Snapshot now = tracker.currentState();
         return now.generation() == generation ? now.unstored() : List.of();
     }
 
     @Override
     public List<RetriedEvent> unacknowledgedRetries(long generation) {
-        Snapshot now = tracker.snapshot();
+        Snapshot now = tracker.currentState();
         return now.generation() == generation ? now.retries() : List.of();
     }
 
     @Override
-    public UnacknowledgedEvents unacknowledged(long generation) {
-        return tracker.unacknowledged(generation);
+    public UnacknowledgedEvents unacknowledgedEvents(long generation) {
+        return tracker.unacknowledgedEvents(generation);
     }
 
     @Override
     public boolean hasAcknowledged(long generation) {
-        Snapshot now = tracker.snapshot();
+        Snapshot now = tracker.currentState();
         return now.generation() == generation && now.hasAcknowledged();
     }
 
     @Override
-    public boolean takeMoved() {
-        long moved = tracker.moved();
+    public boolean getAndClearCheckpointsAdvanced() {
+        long moved = tracker.checkpointProgress();
         boolean hasMoved = moved - storedProgress >= InFlightTracker.CHECKPOINT_THRESHOLD;
         storedProgress = hasMoved ? moved : storedProgress;
         return hasMoved;
     }
 
     @Override
-    public Set<Integer> unreadable() {
+    public Set<Integer> unreadablePartitions() {
         long now = clock.nanoTime();
         if (unreadable.isDue(now)) {
-            unreadable.check(tracker.snapshot().reading().keySet(), this::problemOf, now);
+            unreadable.check(tracker.currentState().reading().keySet(), this::problemOf, now);
         }
         return unreadable.ids();
     }
 
     private @Nullable String problemOf(int partitionId) {
-        Failure failure = subscriptions.problemOf(partitionId);
+        Failure failure = subscriptions.partitionFailure(partitionId);
         return failure == null ? readProblemOf(partitionId) : ErrorReplies.of(failure);
     }
 }

@@ -76,7 +76,7 @@ final class FailedStreamReader {
     }
 
     private void readWithAnyKey() throws IOException {
-        PartitionKey implied = finder.impliedKey();
+        PartitionKey implied = finder.defaultPartitionKey();
         if (implied != null) {
             readWith(implied);
             if (hasFound) {
@@ -88,7 +88,7 @@ final class FailedStreamReader {
                 return;
             }
         }
-        PartitionKey chosen = finder.searchKey(end, this::skip, this::pauseAt);
+        PartitionKey chosen = finder.searchPartitionKey(end, this::skip, this::pauseAt);
         if (chosen != null) {
             readWith(chosen);
         }
@@ -102,7 +102,7 @@ final class FailedStreamReader {
         isVersionSafe = version == 0;
         scan(key);
         if (!isVersionSafe) {
-            version = finder.safeVersion(key);
+            version = finder.safeStartVersion(key);
             isVersionSafe = true;
             hasStopped = false;
             scan(key);
@@ -194,7 +194,7 @@ final class FailedStreamReader {
             batch.extendLastEvent(progressAt(next, version));
         } else if (next > stream.sequence()
                 || version > stream.version()
-                || (next >= end && !stream.state().isWaiting())) {
+                || (next >= end && !stream.state().isParkedOrDelayed())) {
             batch.addEmptyStream(progressAt(next, version));
         }
     }

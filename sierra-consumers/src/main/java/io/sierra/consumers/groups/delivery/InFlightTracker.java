@@ -105,12 +105,13 @@ public final class InFlightTracker {
      * A consistent copy of the tracker's state.
      *
      * @param instructions the number of the group's instructions applied
-     * @param assignment changes with each instruction that invalidates a page that is being read
+     * @param assignmentVersion changes with each instruction that invalidates a page that is being
+     *     read
      * @param reading the partitions being read, by id, with their redelivery filters
      * @param owned the same for all partitions of the member, including the revoked partitions
      * @param positions the first unacknowledged sequence of each owned partition
-     * @param givenUp the positions of the revoked partitions that may now be reassigned
-     * @param moved total progress, in the units of {@link #CHECKPOINT_THRESHOLD}
+     * @param revokedCheckpoints the positions of the revoked partitions that may now be reassigned
+     * @param checkpointProgress total progress, in the units of {@link #CHECKPOINT_THRESHOLD}
      * @param waiting null if all events are acknowledged
      * @param epochs the nonzero parking epochs, by partition id
      * @param unstored the progress of failed streams that the group has yet to store
@@ -119,15 +120,15 @@ public final class InFlightTracker {
     public record Snapshot(
             long generation,
             long instructions,
-            long assignment,
+            long assignmentVersion,
             Map<Integer, NormalDeliveryFilter> reading,
             Map<Integer, NormalDeliveryFilter> owned,
             Map<Integer, Long> positions,
-            Map<Integer, Long> givenUp,
-            long moved,
+            Map<Integer, Long> revokedCheckpoints,
+            long checkpointProgress,
             @Nullable AcknowledgementWait waiting,
             boolean isPaused,
-            boolean isExtended,
+            boolean isAckDeadlineExtended,
             boolean hasAcknowledged,
             boolean isFull,
             Map<Integer, Long> epochs,
@@ -194,8 +195,8 @@ public final class InFlightTracker {
     }
 
     /** Returns true if another event may be sent. Suspected poison events are sent singly. */
-    public boolean hasRoom() {
-        return readinessOf(/* retry= */ null) == Readiness.READY;
+    public boolean canSendMore() {
+        return deliveryReadiness(/* retry= */ null) == Readiness.READY;
     }
 
     /** Records a sent event, including its stream and version in case it must be parked. */
@@ -232,7 +233,7 @@ public final class InFlightTracker {
     }
 
     /** Returns the retries that may start now. */
-    public synchronized RetryQuota retryOffer() {
+    public synchronized RetryQuota retryQuota() {
         return isPaused ? RetryQuota.NONE : retries.offer(reading.values(), holds);
     }
 
@@ -248,7 +249,7 @@ public final class InFlightTracker {
      *
      * @param retry a retry that was chosen earlier, or null for a new event
      */
-    public synchronized Readiness readinessOf(@Nullable RetriedEvent retry) {
+    public synchronized Readiness deliveryReadiness(@Nullable RetriedEvent retry) {
         if (retry != null && !isOpen(retry)) {
             return Readiness.OBSOLETE;
         }
@@ -270,7 +271,7 @@ public final class InFlightTracker {
     }
 
     /** Records the retries that were sent from a cursor on, and the streams that had no events. */
-    public synchronized void onRetried(
+    public synchronized void onRetriesSent(
             long cursor, List<RetriedEvent> events, List<StreamRetryProgress> skipped) {
         for (int i = 0; i < events.size(); i++) {
             var _ = add(cursor + i, events.get(i).partitionId(), events.get(i).sequence());
@@ -363,7 +364,7 @@ public final class InFlightTracker {
         return cursor < partition.firstCursor
                 ? null
                 : new RejectedPage(
-                        List.of(rejection.at(partition.id, sequenceOf(event))),
+                        List.of(rejection.withPosition(partition.id, sequenceOf(event))),
                         generation,
                         epochs(),
                         Map.of(
@@ -377,7 +378,7 @@ public final class InFlightTracker {
      * cursors can be redeliveries. Call only after {@link #reject(long, Rejection)} for the same
      * cursor.
      */
-    public synchronized long lastSkippable(long cursor) {
+    public synchronized long lastSkippableCursor(long cursor) {
         if (cursor < generationCursor) {
             return generationCursor - 1;
         }
@@ -406,7 +407,7 @@ public final class InFlightTracker {
         for (Rejection each : rejections) {
             long event = eventOf(each.partitionId(), each.sequence());
             if (!cursors.containsKey(event)) {
-                throw new IllegalArgumentException(each.notInPage());
+                throw new IllegalArgumentException(each.notInPageError());
             }
             rejected.putIfAbsent(cursors.get(event), each);
             positions.put(each.partitionId(), partitionOf(event).next);
@@ -554,7 +555,7 @@ public final class InFlightTracker {
     }
 
     /** Returns the unacknowledged events other than retries, or none if the generation differs. */
-    public synchronized UnacknowledgedEvents unacknowledged(long ofGeneration) {
+    public synchronized UnacknowledgedEvents unacknowledgedEvents(long ofGeneration) {
         if (ofGeneration != generation) {
             return UnacknowledgedEvents.NONE;
         }
@@ -585,15 +586,15 @@ public final class InFlightTracker {
 
     // A snapshot copies the state of all partitions, so frequent callers ask for single values.
 
-    public synchronized long assignment() {
+    public synchronized long assignmentVersion() {
         return assignment;
     }
 
-    public synchronized long moved() {
+    public synchronized long checkpointProgress() {
         return moved;
     }
 
-    public synchronized StreamHoldRequest holds() {
+    public synchronized StreamHoldRequest holdRequest() {
         return holds;
     }
 
@@ -601,7 +602,7 @@ public final class InFlightTracker {
         return !unacknowledged.isEmpty();
     }
 
-    public synchronized boolean isExtended() {
+    public synchronized boolean isAckDeadlineExtended() {
         return isExtendedAt(clock.nanoTime());
     }
 
@@ -610,7 +611,7 @@ public final class InFlightTracker {
         return hasWork && nowNanos - extendedUntilNanos < 0;
     }
 
-    public synchronized Snapshot snapshot() {
+    public synchronized Snapshot currentState() {
         long now = clock.nanoTime();
         boolean isExtended = isExtendedAt(now);
         Map<Integer, Long> positions = new HashMap<>();
@@ -629,7 +630,7 @@ public final class InFlightTracker {
             unstored.addAll(partition.unstored.values());
             positions.put(partition.id, partition.acknowledged);
             boolean isFinished = partition.inFlight == 0 || (now - deadline >= 0 && !isExtended);
-            if (isFinished && holds.in(partition.id).isEmpty()) {
+            if (isFinished && holds.heldStreamsOf(partition.id).isEmpty()) {
                 givenUp.put(partition.id, partition.acknowledged);
             }
         });

@@ -30,16 +30,17 @@ public record NormalDeliveryFilter(long epoch, long next, long suspectsEnd, Fail
     }
 
     NormalDeliveryFilter advanced(StreamRetryProgress progress) {
-        return new NormalDeliveryFilter(epoch, next, suspectsEnd, failed.advanced(progress, next));
+        return new NormalDeliveryFilter(
+                epoch, next, suspectsEnd, failed.applyRetryProgress(progress, next));
     }
 
     boolean repeats(NormalDeliveryFilter other) {
-        return epoch == other.epoch && next == other.next && failed.isSameAs(other.failed);
+        return epoch == other.epoch && next == other.next && failed.isUnchangedFrom(other.failed);
     }
 
-    /** See {@link PartitionAck#parking}. */
-    public long parking() {
-        return PartitionAck.parkingOf(failed);
+    /** See {@link PartitionAck#withheldStreamsDigest}. */
+    public long withheldStreamsDigest() {
+        return PartitionAck.digestOf(failed);
     }
 
     public boolean shouldDeliver(EventView event) {

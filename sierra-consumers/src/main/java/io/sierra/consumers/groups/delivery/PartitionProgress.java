@@ -46,7 +46,7 @@ final class PartitionProgress {
      * its further events.
      */
     void advance(StreamRetryProgress progress) {
-        apply(progress.next() >= next ? progress.rejoining() : progress);
+        apply(progress.next() >= next ? progress.withRejoin() : progress);
     }
 
     /** Adopts a newer stored state, and keeps the progress that this state lacks. */
@@ -63,7 +63,8 @@ final class PartitionProgress {
             redelivery = advanced;
             boolean hasRejoined = advanced.failed().find(progress.stream()) == null;
             unstored.put(
-                    progress.stream(), hasRejoined ? progress : progress.endingAt(progress.next()));
+                    progress.stream(),
+                    hasRejoined ? progress : progress.withFinalPosition(progress.next()));
         }
     }
 }

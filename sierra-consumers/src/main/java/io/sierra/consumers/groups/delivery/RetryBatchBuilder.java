@@ -55,7 +55,7 @@ final class RetryBatchBuilder {
 
     /** Lets the acknowledgement of the last event also cover the skipped events that follow. */
     void extendLastEvent(StreamRetryProgress progress) {
-        events.add(events.removeLast().with(progress));
+        events.add(events.removeLast().withProgress(progress));
     }
 
     /** Records the progress of a stream that has no event to deliver. */

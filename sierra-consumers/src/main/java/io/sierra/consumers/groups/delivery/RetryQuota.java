@@ -72,7 +72,7 @@ public record RetryQuota(
      * Resuming streams get half. Without such streams, the share is {@code probes}, but at most
      * half.
      */
-    public long shareOf(long events) {
+    public long eventsReservedForRetries(long events) {
         return hasResuming ? events / 2 : Math.min(probes, events / 2);
     }
 }

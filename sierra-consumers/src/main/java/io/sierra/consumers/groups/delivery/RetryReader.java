@@ -58,7 +58,7 @@ public final class RetryReader {
                 new Batch(List.of(), List.of(), false, false, false, List.of());
 
         /** Returns the number of failed events, without the later events of their streams. */
-        public int probes() {
+        public int failedEventCount() {
             return (int) events.stream().filter(RetriedEvent::isProbe).count();
         }
     }
@@ -154,7 +154,7 @@ public final class RetryReader {
                 .forEach((id, partition) -> {
                     if (isReadable(id, ends.applyAsLong(id))) {
                         FailedStreams streams = partition.streams();
-                        enqueue(heads, id, streams, streams.longestDue(offer.nowMillis()));
+                        enqueue(heads, id, streams, streams.mostOverdueStream(offer.nowMillis()));
                     }
                 });
         Head head = heads.peek();

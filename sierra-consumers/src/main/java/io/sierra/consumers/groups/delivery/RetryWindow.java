@@ -37,7 +37,7 @@ public final class RetryWindow {
     }
 
     /** Returns the most retries that may follow a page or a batch with this many retries. */
-    public static int limitAfter(int retries) {
+    public static int nextRetryLimit(int retries) {
         return Math.max(1, 2 * retries);
     }
 
@@ -86,7 +86,7 @@ public final class RetryWindow {
      * @param hasFailure true if the member has rejected a retry, or a later event of a stream
      */
     void onBatch(int retries, int successes, boolean hasFailure, long nowNanos) {
-        limit = limitAfter(retries);
+        limit = nextRetryLimit(retries);
         size = hasFailure ? Math.max(1, Math.min(size / 2, successes)) : limit;
         if (hasFailure && successes == 0) {
             pausedUntilNanos = nowNanos + FAILURE_PAUSE_NANOS;

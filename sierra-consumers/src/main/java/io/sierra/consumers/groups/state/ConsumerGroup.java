@@ -75,7 +75,7 @@ public record ConsumerGroup(
         return with(members, states);
     }
 
-    public ConsumerGroup withEach(UnaryOperator<GroupPartitionState> change) {
+    public ConsumerGroup mapPartitions(UnaryOperator<GroupPartitionState> change) {
         return withPartitions(partitions.stream().map(change).toList());
     }
 
@@ -94,7 +94,7 @@ public record ConsumerGroup(
         return new ConsumerGroup(filter, generation, List.of(), partitions);
     }
 
-    public boolean has(UUID member) {
+    public boolean hasMember(UUID member) {
         return memberOf(member) != null;
     }
 
@@ -135,7 +135,7 @@ public record ConsumerGroup(
     }
 
     /** Returns the sorted ids of the partitions that no member can read. */
-    public List<Integer> unreadable() {
+    public List<Integer> unreadablePartitions() {
         return degraded().stream().filter(id -> readersOf(id).isEmpty()).sorted().toList();
     }
 
@@ -160,7 +160,7 @@ public record ConsumerGroup(
     public Set<Integer> partitionsToMove(UUID member, StreamHoldRequest holds) {
         Set<Integer> degraded = degraded();
         Set<Integer> found = new HashSet<>();
-        int surplus = surplusOf(member);
+        int surplus = excessPartitionCount(member);
         for (int id : partitionsOf(member).reversed().keySet()) {
             if (holds.partitionIds().contains(id)) {
                 continue;
@@ -170,7 +170,7 @@ public record ConsumerGroup(
                 if (!readers.isEmpty() && !readers.contains(member)) {
                     found.add(id);
                 }
-            } else if (!partitions.get(id).failed().hasHeld() && surplus-- > 0) {
+            } else if (!partitions.get(id).failedStreams().hasHeld() && surplus-- > 0) {
                 found.add(id);
             }
         }
@@ -178,7 +178,7 @@ public record ConsumerGroup(
     }
 
     /** Returns how many partitions a member owns beyond its fair share. */
-    public int surplusOf(UUID member) {
+    public int excessPartitionCount(UUID member) {
         Set<Integer> degraded = degraded();
         Map<UUID, Integer> counts = counts(id -> !degraded.contains(id));
         Integer count = counts.get(member);
@@ -223,7 +223,7 @@ public record ConsumerGroup(
     }
 
     /** Puts a member in the place of another, whose partitions it takes over. */
-    public ConsumerGroup replaced(UUID predecessor, MemberState member, GroupFilter wanted) {
+    public ConsumerGroup replaceMember(UUID predecessor, MemberState member, GroupFilter wanted) {
         List<MemberState> newMembers =
                 members.stream()
                         .map(each -> each.id().equals(predecessor) ? member : each)
@@ -234,14 +234,14 @@ public record ConsumerGroup(
                         ? new GroupPartitionState(
                                 partition.next(),
                                 member.id(),
-                                partition.failures().withoutCaughtUp(partition.next()))
+                                partition.failures().withoutCaughtUpStreams(partition.next()))
                         : partition);
         return new ConsumerGroup(
                 wanted, generation, newMembers, states, lastTimeout, maxDeliveries);
     }
 
     /** Replaces the state of the member with the same id. */
-    public ConsumerGroup updated(MemberState member) {
+    public ConsumerGroup updateMember(MemberState member) {
         return members.contains(member)
                 ? this
                 : with(
@@ -252,13 +252,13 @@ public record ConsumerGroup(
     }
 
     /** Removes a member that has timed out, and reassigns its partitions. */
-    public ConsumerGroup timedOut(UUID member, MemberTimeout timeout) {
+    public ConsumerGroup removeTimedOutMember(UUID member, MemberTimeout timeout) {
         return new ConsumerGroup(filter, generation, members, partitions, timeout, maxDeliveries)
-                .without(each -> each.id().equals(member));
+                .removeMembers(each -> each.id().equals(member));
     }
 
     /** Removes the matching members, and reassigns their partitions. */
-    public ConsumerGroup without(Predicate<MemberState> isDeparted) {
+    public ConsumerGroup removeMembers(Predicate<MemberState> isDeparted) {
         List<MemberState> left = members.stream().filter(isDeparted.negate()).toList();
         if (left.size() == members.size()) {
             return this;
@@ -270,7 +270,7 @@ public record ConsumerGroup(
      * Advances the checkpoints of the partitions that the member owns. Ignores other partitions,
      * because a member whose node was unreachable may have an outdated assignment.
      */
-    public ConsumerGroup moved(UUID member, Map<Integer, Long> positions) {
+    public ConsumerGroup advanceCheckpoints(UUID member, Map<Integer, Long> positions) {
         List<GroupPartitionState> moved = new ArrayList<>(partitions);
         positions.forEach((id, next) -> {
             GroupPartitionState known = moved.get(id);
@@ -278,7 +278,7 @@ public record ConsumerGroup(
                 moved.set(
                         id,
                         known.movedTo(next)
-                                .changing(
+                                .mapFailedStreams(
                                         State.REREADING,
                                         stream -> stream.advancedTo(next, stream.version())));
             }
@@ -291,31 +291,36 @@ public record ConsumerGroup(
      * moves, so a retry still starts at its stream's cursor. The acknowledgement is ignored if the
      * consumer has skipped failed streams, and the set of failed streams has changed since.
      */
-    public ConsumerGroup moved(PartitionAck receipt) {
+    public ConsumerGroup advanceCheckpoints(PartitionAck receipt) {
         GroupPartitionState partition = partitions.get(receipt.partitionId());
-        return receipt.skipsOnly(partition.failed())
+        return receipt.areSkippedStreamsTrackedIn(partition.failedStreams())
                 ? with(receipt.partitionId(), partition.movedTo(receipt.next()))
                 : this;
     }
 
     /** Moves the cursors of failed streams. Call before moving the checkpoints. */
-    public ConsumerGroup advanced(List<StreamRetryProgress> reports) {
+    public ConsumerGroup applyRetryProgress(List<StreamRetryProgress> reports) {
         List<GroupPartitionState> states = new ArrayList<>(partitions);
         for (StreamRetryProgress report : reports) {
             GroupPartitionState partition = states.get(report.partitionId());
             states.set(
                     report.partitionId(),
-                    partition.with(partition.failed().advanced(report, partition.next())));
+                    partition.withFailures(
+                            partition
+                                    .failedStreams()
+                                    .applyRetryProgress(report, partition.next())));
         }
         return reports.isEmpty() ? this : withPartitions(states);
     }
 
     /** Takes over the retries that a release before 0.7.0 has stored for a member. */
-    public ConsumerGroup adoptedBy(UUID member) {
-        return withEach(partition ->
+    public ConsumerGroup adoptLegacyRetries(UUID member) {
+        return mapPartitions(partition ->
                 member.equals(partition.owner())
-                                && !partition.failed().in(State.REREADING).isEmpty()
-                        ? partition.changing(State.REREADING, FailedStream::retried).restarted()
+                                && !partition.failedStreams().inState(State.REREADING).isEmpty()
+                        ? partition
+                                .mapFailedStreams(State.REREADING, FailedStream::retry)
+                                .withNextParkingEpoch()
                         : partition);
     }
 
@@ -326,8 +331,9 @@ public record ConsumerGroup(
     }
 
     /** Stores checkpoints and reassigns the member's partitions to the least loaded members. */
-    public ConsumerGroup handedOver(UUID member, Map<Integer, Long> positions) {
-        List<GroupPartitionState> free = new ArrayList<>(moved(member, positions).partitions);
+    public ConsumerGroup reassignPartitions(UUID member, Map<Integer, Long> positions) {
+        List<GroupPartitionState> free =
+                new ArrayList<>(advanceCheckpoints(member, positions).partitions);
         for (int id : positions.keySet()) {
             if (member.equals(free.get(id).owner())) {
                 free.set(
@@ -346,11 +352,11 @@ public record ConsumerGroup(
             GroupPartitionState partition = states.get(id);
             FailedStreams left =
                     partition
-                            .failed()
-                            .changing(
-                                    partition.failed().all(),
+                            .failedStreams()
+                            .mapStreams(
+                                    partition.failedStreams().all(),
                                     stream -> stream.sequence() < end ? stream : null);
-            if (partition.next() > end || !left.isSameAs(partition.failed())) {
+            if (partition.next() > end || !left.isUnchangedFrom(partition.failedStreams())) {
                 states.set(
                         id,
                         new GroupPartitionState(
@@ -363,7 +369,7 @@ public record ConsumerGroup(
     }
 
     /** Resets all checkpoints, unparks all streams, and starts a new group generation. */
-    public ConsumerGroup setTo(long[] positions) {
+    public ConsumerGroup resetCheckpoints(long[] positions) {
         List<GroupPartitionState> set = new ArrayList<>(positions.length);
         for (int id = 0; id < positions.length; id++) {
             set.add(new GroupPartitionState(positions[id], partitions.get(id).owner()));
@@ -371,17 +377,19 @@ public record ConsumerGroup(
         return new ConsumerGroup(filter, generation + 1, members, set, lastTimeout, maxDeliveries);
     }
 
-    public int failedCount() {
-        return partitions.stream().mapToInt(partition -> partition.failed().size()).sum();
+    public int failedStreamCount() {
+        return partitions.stream().mapToInt(partition -> partition.failedStreams().size()).sum();
     }
 
     /** Returns the number of streams that count toward the group's limit. */
-    public int unreleasedCount() {
-        return failedCount() - count(State.RELEASED) - count(State.HELD);
+    public int unreleasedStreamCount() {
+        return failedStreamCount() - countStreams(State.RELEASED) - countStreams(State.HELD);
     }
 
-    public int count(State state) {
-        return partitions.stream().mapToInt(partition -> partition.failed().in(state).size()).sum();
+    public int countStreams(State state) {
+        return partitions.stream()
+                .mapToInt(partition -> partition.failedStreams().inState(state).size())
+                .sum();
     }
 
     /**
@@ -394,16 +402,16 @@ public record ConsumerGroup(
                 partitions.stream()
                         .flatMap(partition ->
                                 Stream.concat(
-                                        partition.failed().in(State.RETRYING).stream(),
-                                        partition.failed().in(State.HELD).stream()))
-                        .filter(stream -> stream.attempts().deliveries() > 0)
+                                        partition.failedStreams().inState(State.RETRYING).stream(),
+                                        partition.failedStreams().inState(State.HELD).stream()))
+                        .filter(stream -> stream.attempts().deliveryCount() > 0)
                         .limit(OUTAGE_STREAMS)
                         .count();
-        return count(State.DELAYED) + requested >= OUTAGE_STREAMS;
+        return countStreams(State.DELAYED) + requested >= OUTAGE_STREAMS;
     }
 
     /** Returns the parking state of the member's partitions in which an event has failed. */
-    public Stream<PartitionFailures> blamedOf(UUID member) {
+    public Stream<PartitionFailures> partitionFailuresOf(UUID member) {
         return partitions.stream()
                 .filter(partition ->
                         member.equals(partition.owner()) && partition.failures().deliveries() > 0)
@@ -418,7 +426,7 @@ public record ConsumerGroup(
      * Marks a departing member's unacknowledged events as suspected poison events. A sole such
      * event is charged a failed delivery, and is parked at the delivery limit.
      */
-    public ConsumerGroup suspecting(
+    public ConsumerGroup markPoisonSuspects(
             UUID member, UnacknowledgedEvents events, long nowMillis, long backoffMillis) {
         if (maxDeliveries == 0) {
             return this;
@@ -430,7 +438,8 @@ public record ConsumerGroup(
                     GroupPartitionState partition = changed.get(id);
                     if (member.equals(partition.owner()) && end > partition.next()) {
                         GroupPartitionState suspected =
-                                partition.with(partition.failures().suspecting(end));
+                                partition.withFailures(
+                                        partition.failures().markPoisonSuspects(end));
                         changed.set(
                                 id,
                                 only == null
@@ -447,16 +456,18 @@ public record ConsumerGroup(
             long nowMillis,
             long backoffMillis) {
         PartitionFailures failures = partition.failures();
-        if (partition.failed().find(event.stream()) != null) {
+        if (partition.failedStreams().find(event.stream()) != null) {
             return partition; // parking it again would lose the events in between
         }
 
         long delay =
                 RedeliveryBackoff.delayMillis(
-                        backoffMillis, failures.deliveriesWith(event), maxDeliveries);
-        return failures.deliveriesWith(event) >= maxDeliveries
-                ? partition.with(failures.parking(event, nowMillis)).movedTo(event.sequence() + 1)
-                : partition.with(failures.blaming(event, nowMillis + delay));
+                        backoffMillis, failures.failureCountIncluding(event), maxDeliveries);
+        return failures.failureCountIncluding(event) >= maxDeliveries
+                ? partition
+                        .withFailures(failures.park(event, nowMillis))
+                        .movedTo(event.sequence() + 1)
+                : partition.withFailures(failures.recordFailure(event, nowMillis + delay));
     }
 
     /**
@@ -464,10 +475,10 @@ public record ConsumerGroup(
      * member's only unacknowledged event, it counts as a failed delivery. Otherwise, the event
      * becomes a suspect, and is delivered alone next time.
      */
-    public ConsumerGroup suspecting(
+    public ConsumerGroup markPoisonSuspects(
             RetriedEvent event, boolean isSole, long nowMillis, long backoffMillis) {
         GroupPartitionState partition = partitions.get(event.partitionId());
-        FailedStream stream = partition.failed().find(event.progress());
+        FailedStream stream = partition.failedStreams().find(event.progress());
         if (maxDeliveries == 0
                 || stream == null
                 || !stream.state().isDeliverable()
@@ -488,60 +499,66 @@ public record ConsumerGroup(
         FailedStream next =
                 isSole && !keepsHold
                         ? stream.advancedTo(event.sequence(), event.version())
-                                .crashed(maxDeliveries, isInOutage(), nowMillis + delay)
-                        : stream.suspecting(event.sequence());
-        return with(event.partitionId(), partition.with(partition.failed().with(next)));
+                                .recordMemberCrash(maxDeliveries, isInOutage(), nowMillis + delay)
+                        : stream.markPoisonSuspect(event.sequence());
+        return with(
+                event.partitionId(),
+                partition.withFailures(partition.failedStreams().withStream(next)));
     }
 
     /** Voids a member's redeliveries of some events, which can then neither succeed nor fail. */
-    public ConsumerGroup fencing(UUID member, List<UnacknowledgedEvents.Event> events) {
+    public ConsumerGroup fenceRedeliveries(UUID member, List<UnacknowledgedEvents.Event> events) {
         List<GroupPartitionState> changed = new ArrayList<>(partitions);
         for (UnacknowledgedEvents.Event event : events) {
             GroupPartitionState partition = changed.get(event.partitionId());
-            FailedStream stream = partition.failed().find(event.stream());
+            FailedStream stream = partition.failedStreams().find(event.stream());
             if (member.equals(partition.owner())
                     && stream != null
                     && stream.state().isDeliverable()) {
                 changed.set(
                         event.partitionId(),
-                        partition.with(partition.failed().with(stream.fenced())));
+                        partition.withFailures(
+                                partition
+                                        .failedStreams()
+                                        .withStream(stream.fenceInFlightEvents())));
             }
         }
         return withPartitions(changed);
     }
 
     /** Returns the parked and delayed streams with an id, or all for null, by partition id. */
-    public Map<Integer, List<FailedStream>> waiting(
+    public Map<Integer, List<FailedStream>> parkedOrDelayedStreams(
             @Nullable String streamId, Predicate<FailedStream> isChosen) {
         Map<Integer, List<FailedStream>> found = new HashMap<>();
         for (GroupPartitionState partition : partitions) {
             Stream<FailedStream> named =
                     streamId == null
-                            ? partition.failed().all().stream()
-                            : Stream.ofNullable(partition.failed().find(streamId));
+                            ? partition.failedStreams().all().stream()
+                            : Stream.ofNullable(partition.failedStreams().find(streamId));
             found.put(
                     found.size(),
-                    named.filter(stream -> stream.state().isWaiting() && isChosen.test(stream))
+                    named.filter(stream ->
+                                    stream.state().isParkedOrDelayed() && isChosen.test(stream))
                             .toList());
         }
         return found;
     }
 
     /** Changes the chosen streams that still wait at the same event. */
-    public ConsumerGroup resuming(
+    public ConsumerGroup resumeStreams(
             Map<Integer, List<FailedStream>> chosen, UnaryOperator<FailedStream> change) {
         List<GroupPartitionState> states = new ArrayList<>(partitions);
         chosen.forEach((id, streams) -> {
-            FailedStreams failed = states.get(id).failed();
+            FailedStreams failed = states.get(id).failedStreams();
             for (FailedStream stream : streams) {
                 FailedStream known = failed.find(stream.id());
                 if (known != null
-                        && known.state().isWaiting()
+                        && known.state().isParkedOrDelayed()
                         && known.sequence() == stream.sequence()) {
-                    failed = failed.with(change.apply(known));
+                    failed = failed.withStream(change.apply(known));
                 }
             }
-            states.set(id, states.get(id).with(failed));
+            states.set(id, states.get(id).withFailures(failed));
         });
         return withPartitions(states);
     }

@@ -28,7 +28,7 @@ public record FailedStream(
         long dueMillis,
         Attempts attempts) {
     public static final Comparator<FailedStream> OLDEST_FIRST =
-            Comparator.comparingLong(FailedStream::failedMillis)
+            Comparator.comparingLong(FailedStream::failedAtMillis)
                     .thenComparingLong(FailedStream::sequence);
 
     /** The heap of a stream with a UUID in its id, including its two tree nodes. */
@@ -63,7 +63,8 @@ public record FailedStream(
                         case RESUMING ->
                                 true; // the event has succeeded, is skipped, or no longer exists
                         case RETRYING ->
-                                isWaiting() || this == REREADING; // an operator, or the owner
+                                isParkedOrDelayed()
+                                        || this == REREADING; // an operator, or the owner
                         case DELAYED -> isDeliverable(); // a crash
                         case PARKED -> isDeliverable(); // the delivery limit
                         case HELD -> isDeliverable();
@@ -77,7 +78,7 @@ public record FailedStream(
         }
 
         /** Returns true if an operator sees the stream, and can retry or skip its event. */
-        public boolean isWaiting() {
+        public boolean isParkedOrDelayed() {
             return this == DELAYED || isParked();
         }
 
@@ -118,15 +119,15 @@ public record FailedStream(
         }
 
         /** Returns the deliveries that count toward the delivery limit and the backoff. */
-        public int failures() {
-            return deliveries() - uncounted;
+        public int failureCount() {
+            return deliveryCount() - uncounted;
         }
 
-        public int deliveries() {
+        public int deliveryCount() {
             return rejections + crashes;
         }
 
-        public boolean endsWithRejection() {
+        public boolean wasLastAttemptRejected() {
             return rejections > 0 && crashes == 0;
         }
 
@@ -139,7 +140,7 @@ public record FailedStream(
     public record Reason(long sequence, int revision) {}
 
     /** Returns a non-negative hash that stands for one failure of a stream in a token. */
-    public static long ticketOf(String id, long epoch) {
+    public static long failureHash(String id, long epoch) {
         long hash = FNV_PRIME * ~epoch;
         for (int i = 0; i < id.length(); i++) {
             hash = Long.rotateLeft((hash ^ id.charAt(i)) * FNV_PRIME, 29);
@@ -148,12 +149,12 @@ public record FailedStream(
     }
 
     /** Returns when the stream was parked or delayed. */
-    public long failedMillis() {
+    public long failedAtMillis() {
         return FailureEpochs.millisOf(epoch);
     }
 
     /** Ends the wait. A parked event gets its full number of deliveries again. */
-    public FailedStream retried() {
+    public FailedStream retry() {
         return to(
                 State.RETRYING,
                 /* due= */ 0,
@@ -164,25 +165,25 @@ public record FailedStream(
      * Ends the wait at an operator's request, ahead of the retries that are already due. A first
      * retry stays ahead of the other streams of the same request.
      */
-    public FailedStream retriedAt(long nowMillis) {
-        return to(State.RETRYING, hasPriority() ? nowMillis + 1 : nowMillis, retried().attempts);
+    public FailedStream retryOnRequest(long nowMillis) {
+        return to(State.RETRYING, hasPriority() ? nowMillis + 1 : nowMillis, retry().attempts);
     }
 
     /** Returns true if the next delivery is the event's first retry, or has been requested. */
     public boolean hasPriority() {
-        return state == State.RETRYING || (state == State.DELAYED && attempts.deliveries() <= 1);
+        return state == State.RETRYING || (state == State.DELAYED && attempts.deliveryCount() <= 1);
     }
 
-    public FailedStream skipped() {
+    public FailedStream skipEvent() {
         return advancedTo(sequence + 1, version + 1);
     }
 
-    public FailedStream parked() {
+    public FailedStream park() {
         return to(State.PARKED, /* due= */ 0, attempts);
     }
 
     /** Begins a hold, unless the stream is already held, or has to wait anyway. */
-    public FailedStream heldIfDue(long nowMillis) {
+    public FailedStream holdIfDue(long nowMillis) {
         boolean isDue =
                 state == State.RETRYING || (state.isDeliverable() && dueMillis <= nowMillis);
         return isDue && state != State.HELD ? to(State.HELD, nowMillis, attempts) : this;
@@ -192,7 +193,7 @@ public record FailedStream(
      * Ends a hold without counting a success or a failure. If the event was rejected before, its
      * retry is due again. Otherwise, the event is released.
      */
-    public FailedStream withoutHold() {
+    public FailedStream endHold() {
         if (state != State.HELD) {
             return this;
         }
@@ -225,7 +226,7 @@ public record FailedStream(
     }
 
     /** Records that a member has ended with several events, one of which had this sequence. */
-    public FailedStream suspecting(long suspect) {
+    public FailedStream markPoisonSuspect(long suspect) {
         return to(state, dueMillis, attemptsWith(attempts.crashes, suspect));
     }
 
@@ -238,21 +239,21 @@ public record FailedStream(
      * pauses its whole member until then, as a new event would. Any other event delays only its
      * stream.
      */
-    public FailedStream crashed(int maxDeliveries, boolean isOutage, long retryMillis) {
+    public FailedStream recordMemberCrash(int maxDeliveries, boolean isOutage, long retryMillis) {
         Attempts more = attemptsWith(attempts.crashes + 1, sequence);
-        if (isParkedByCrash(maxDeliveries, isOutage)) {
+        if (wouldParkOnCrash(maxDeliveries, isOutage)) {
             return to(State.PARKED, /* due= */ 0, more);
         }
         return to(isReleasedOrHeld() ? State.RELEASED : State.DELAYED, retryMillis, more);
     }
 
     /** Returns true if one more crash would park the event at the cursor. */
-    public boolean isParkedByCrash(int maxDeliveries, boolean isOutage) {
-        return (isOutage ? attempts.crashes : attempts.failures()) + 1 >= maxDeliveries;
+    public boolean wouldParkOnCrash(int maxDeliveries, boolean isOutage) {
+        return (isOutage ? attempts.crashes : attempts.failureCount()) + 1 >= maxDeliveries;
     }
 
     /** Voids the acknowledgements of the events that are in flight. */
-    public FailedStream fenced() {
+    public FailedStream fenceInFlightEvents() {
         return new FailedStream(id, version, sequence, epoch + 1, state, dueMillis, attempts);
     }
 

@@ -51,7 +51,9 @@ public final class FailedStreams {
     private final TreePSet<FailedStream> queue;
     private final long idHashes;
 
-    /** The entries at the last {@link #settled}, and the ids that have changed since. */
+    /**
+     * The entries at the last {@link #resetChangeTracking}, and the ids that have changed since.
+     */
     private final Map<String, FailedStream> base;
 
     private final PStack<String> changed;
@@ -92,22 +94,22 @@ public final class FailedStreams {
         return byId.values();
     }
 
-    public Collection<FailedStream> after(String id) {
+    public Collection<FailedStream> streamsAfter(String id) {
         return byId.tailMap(id, /* inclusive= */ false).values();
     }
 
     /** Returns the streams of one state, in {@link #RETRY_ORDER}. */
-    public SortedSet<FailedStream> in(State state) {
+    public SortedSet<FailedStream> inState(State state) {
         return firstDue(state, Long.MAX_VALUE) == null
                 ? NONE.queue
                 : queue.subSet(bound(state, Long.MIN_VALUE), bound(state, Long.MAX_VALUE));
     }
 
     public boolean hasHeld() {
-        return longestHeld() != null;
+        return oldestHeldStream() != null;
     }
 
-    public @Nullable FailedStream longestHeld() {
+    public @Nullable FailedStream oldestHeldStream() {
         return firstDue(State.HELD, Long.MAX_VALUE);
     }
 
@@ -129,15 +131,16 @@ public final class FailedStreams {
     }
 
     /** Returns the due streams of a state, in {@link #RETRY_ORDER}. */
-    public Stream<FailedStream> due(State state, long nowMillis) {
+    public Stream<FailedStream> dueStreams(State state, long nowMillis) {
         FailedStream first = firstDue(state, nowMillis);
         return first == null
                 ? Stream.empty()
-                : in(state).tailSet(first).stream().takeWhile(each -> rankOf(each) <= nowMillis);
+                : inState(state).tailSet(first).stream()
+                        .takeWhile(each -> rankOf(each) <= nowMillis);
     }
 
     /** Returns the stream whose failed event has been due for the longest time, or null. */
-    public @Nullable FailedStream longestDue(long nowMillis) {
+    public @Nullable FailedStream mostOverdueStream(long nowMillis) {
         // The earliest due times have the ranks next to zero.
         return Stream.of(State.DELAYED, State.RETRYING)
                 .map(state -> bound(state, /* rank= */ 0))
@@ -176,16 +179,16 @@ public final class FailedStreams {
         return isEmpty() ? 0 : 1 + Math.floorMod(idHashes, Integer.MAX_VALUE);
     }
 
-    public FailedStreams with(FailedStream stream) {
+    public FailedStreams withStream(FailedStream stream) {
         return with(stream.id(), find(stream.id()), stream);
     }
 
-    public FailedStreams without(String id) {
+    public FailedStreams withoutStream(String id) {
         return with(id, find(id), null);
     }
 
     /** Replaces some of these streams, and removes a stream if {@code change} returns null. */
-    public FailedStreams changing(
+    public FailedStreams mapStreams(
             Collection<FailedStream> streams,
             Function<FailedStream, @Nullable FailedStream> change) {
         FailedStreams result = this;
@@ -198,14 +201,16 @@ public final class FailedStreams {
     /**
      * Applies a report. A stream rejoins its partition only if its cursor reaches the checkpoint.
      */
-    public FailedStreams advanced(StreamRetryProgress progress, long checkpoint) {
+    public FailedStreams applyRetryProgress(StreamRetryProgress progress, long checkpoint) {
         FailedStream known = find(progress);
         if (known == null || known.state().isParked()) {
             return this; // even a late acknowledgement leaves a parked stream to the operator
         }
         FailedStream next = known.advancedTo(progress.next(), progress.version());
         boolean rejoins =
-                progress.rejoins() && !next.state().isWaiting() && progress.next() >= checkpoint;
+                progress.rejoins()
+                        && !next.state().isParkedOrDelayed()
+                        && progress.next() >= checkpoint;
         return with(known.id(), known, rejoins ? null : next);
     }
 
@@ -214,7 +219,7 @@ public final class FailedStreams {
             return this;
         }
         TreePSet<FailedStream> others = old == null ? queue : queue.minus(old);
-        long hash = old == null || next == null ? FailedStream.ticketOf(id, /* epoch= */ 0) : 0;
+        long hash = old == null || next == null ? FailedStream.failureHash(id, /* epoch= */ 0) : 0;
         return next == null
                 ? new FailedStreams(byId.minus(id), others, idHashes - hash, base, changed.plus(id))
                 : new FailedStreams(
@@ -227,9 +232,9 @@ public final class FailedStreams {
 
     /**
      * Returns an equal instance that starts a new list of changed ids. Given that instance, {@link
-     * #changedSince} examines only the listed ids instead of all streams.
+     * #idsChangedSince} examines only the listed ids instead of all streams.
      */
-    public FailedStreams settled() {
+    public FailedStreams resetChangeTracking() {
         return changed.isEmpty()
                 ? this
                 : new FailedStreams(byId, queue, idHashes, byId, ConsPStack.empty());
@@ -237,7 +242,7 @@ public final class FailedStreams {
 
     /** Returns the ids of the streams that were added, changed or removed. */
     @SuppressWarnings("ReferenceEquality")
-    public Stream<String> changedSince(FailedStreams earlier) {
+    public Stream<String> idsChangedSince(FailedStreams earlier) {
         if (byId == earlier.byId) {
             return Stream.empty();
         }
@@ -250,15 +255,16 @@ public final class FailedStreams {
 
     /** Returns true if no change lies between two instances. Unlike equals, takes constant time. */
     @SuppressWarnings("ReferenceEquality")
-    public boolean isSameAs(FailedStreams other) {
+    public boolean isUnchangedFrom(FailedStreams other) {
         return byId == other.byId;
     }
 
     @Override
     public boolean equals(Object other) {
         return other instanceof FailedStreams that
-                && (isSameAs(that)
-                        || (idHashes == that.idHashes && changedSince(that).findAny().isEmpty()));
+                && (isUnchangedFrom(that)
+                        || (idHashes == that.idHashes
+                                && idsChangedSince(that).findAny().isEmpty()));
     }
 
     @Override

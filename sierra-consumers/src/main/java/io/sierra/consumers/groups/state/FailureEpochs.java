@@ -13,12 +13,12 @@ public final class FailureEpochs {
     private FailureEpochs() {}
 
     /** Returns an epoch without a predecessor that records a Unix time. */
-    public static long first(long millis) {
-        return recording(millis, /* minEpoch= */ 0);
+    public static long initialEpoch(long millis) {
+        return epochAtLeast(millis, /* minEpoch= */ 0);
     }
 
     /** Returns an epoch of at least {@code minEpoch} that records a Unix time. */
-    public static long recording(long millis, long minEpoch) {
+    public static long epochAtLeast(long millis, long minEpoch) {
         return Math.max(millis, minEpoch);
     }
 

@@ -22,7 +22,7 @@ public record GroupFilter(List<String> names, String streamPrefix) {
         return StreamPrefixes.split(streamPrefix);
     }
 
-    public boolean selects(EventView event) {
+    public boolean matches(EventView event) {
         return prefixes().match(streamIdOf(event).toString())
                 && (names.isEmpty() || names.contains(new String(event.storedName(), UTF_8)));
     }

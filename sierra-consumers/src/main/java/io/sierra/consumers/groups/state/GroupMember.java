@@ -49,16 +49,19 @@ public interface GroupMember {
             SortedMap<Integer, Long> partitions, long generation, List<GroupPartitionState> states);
 
     /** Returns the nonzero parking epochs, by assigned partition. */
-    Map<Integer, Long> epochs();
+    Map<Integer, Long> parkingEpochs();
 
     /** Returns this member's unacknowledged events; none if {@code generation} does not match. */
-    UnacknowledgedEvents unacknowledged(long generation);
+    UnacknowledgedEvents unacknowledgedEvents(long generation);
 
-    /** Returns the unacknowledged events of failed streams, which {@link #unacknowledged} omits. */
+    /**
+     * Returns the unacknowledged events of failed streams, which {@link #unacknowledgedEvents}
+     * omits.
+     */
     List<RetriedEvent> unacknowledgedRetries(long generation);
 
     /** Returns the progress of failed streams that the last assignment does not include. */
-    List<StreamRetryProgress> streamProgress(long generation);
+    List<StreamRetryProgress> retryProgress(long generation);
 
     /**
      * Lets the member deliver the retries that are due.
@@ -66,10 +69,10 @@ public interface GroupMember {
      * @param isFull true if the group has reached its limit of failed streams. The member then
      *     delivers only retries
      */
-    void offerRetries(boolean isFull);
+    void deliverDueRetries(boolean isFull);
 
     /** Returns the streams that the member's latest poll holds. */
-    default StreamHoldRequest holds() {
+    default StreamHoldRequest holdRequest() {
         return StreamHoldRequest.NONE;
     }
 
@@ -77,7 +80,7 @@ public interface GroupMember {
     void setPaused(boolean isPaused);
 
     /** Names the events that members have already handled under another filter. */
-    void setHandled(Predicate<EventView> isHandled);
+    void setAlreadyHandledFilter(Predicate<EventView> isHandled);
 
     /** Returns the parts of the filter that only a polling member can have. */
     default FilterOptions filterOptions() {
@@ -90,7 +93,7 @@ public interface GroupMember {
     }
 
     /** Stops reading the given partitions, so that other members can take them over. */
-    void giveUp(Set<Integer> partitionIds);
+    void revokePartitions(Set<Integer> partitionIds);
 
     /**
      * Returns the checkpoints of the revoked partitions that are ready for handover: their events
@@ -98,30 +101,30 @@ public interface GroupMember {
      *
      * @param generation the group's generation; the result is empty if the member is in another
      */
-    Map<Integer, Long> givenUp(long generation);
+    Map<Integer, Long> revokedCheckpoints(long generation);
 
     /**
      * Returns, for each assigned partition, the sequence before which all events are acknowledged.
      *
      * @param generation the group's generation; the result is empty if the member is in another
      */
-    Map<Integer, Long> positions(long generation);
+    Map<Integer, Long> checkpoints(long generation);
 
     /** Returns true if the client has acknowledged an event of this generation. */
     boolean hasAcknowledged(long generation);
 
     /** Returns true if the checkpoints have advanced since the last call. */
-    boolean takeMoved();
+    boolean getAndClearCheckpointsAdvanced();
 
     /** Returns how long the client has had unacknowledged events, or null if it has none. */
-    @Nullable Wait currentWait();
+    @Nullable Wait currentAckWait();
 
     /** Returns the ids of the partitions that this member has recently failed to read. */
-    Set<Integer> unreadable();
+    Set<Integer> unreadablePartitions();
 
     /** Ends the subscription, because the group has removed this member and cannot readmit it. */
-    void exclude();
+    void onEvicted();
 
     /** Ends the subscription, because the client was silent for {@code timeout}. */
-    void timeOut(Duration timeout);
+    void onTimedOut(Duration timeout);
 }

@@ -24,22 +24,22 @@ public record GroupPartitionState(long next, @Nullable UUID owner, PartitionFail
     /**
      * Returns the first sequence that may be unacknowledged, counting failed or released streams.
      */
-    public long firstOpen() {
-        return failures.firstOpen(next);
+    public long firstUnacknowledgedSequence() {
+        return failures.firstUnacknowledgedSequence(next);
     }
 
     /** Returns true if an event still has to be delivered or acknowledged. */
-    public boolean isOpen(String stream, long sequence) {
-        FailedStream failed = failed().find(stream);
+    public boolean isUnacknowledged(String stream, long sequence) {
+        FailedStream failed = failedStreams().find(stream);
         return sequence >= (failed == null ? next : failed.sequence());
     }
 
-    public FailedStreams failed() {
+    public FailedStreams failedStreams() {
         return failures.failed();
     }
 
     public FailedStream.Attempts attemptsOf(UnacknowledgedEvents.Event event) {
-        FailedStream stream = failed().find(event.stream());
+        FailedStream stream = failedStreams().find(event.stream());
         if (stream == null) {
             return failures.attemptsOf(event);
         }
@@ -48,15 +48,15 @@ public record GroupPartitionState(long next, @Nullable UUID owner, PartitionFail
                 : FailedStream.Attempts.NONE;
     }
 
-    public GroupPartitionState with(FailedStreams failed) {
-        return with(failures.with(failed));
+    public GroupPartitionState withFailures(FailedStreams failed) {
+        return withFailures(failures.withFailedStreams(failed));
     }
 
     /** Changes the failed streams of one state. */
-    public GroupPartitionState changing(
+    public GroupPartitionState mapFailedStreams(
             State state, Function<FailedStream, @Nullable FailedStream> change) {
-        SortedSet<FailedStream> streams = failed().in(state);
-        return streams.isEmpty() ? this : with(failed().changing(streams, change));
+        SortedSet<FailedStream> streams = failedStreams().inState(state);
+        return streams.isEmpty() ? this : withFailures(failedStreams().mapStreams(streams, change));
     }
 
     /**
@@ -70,27 +70,27 @@ public record GroupPartitionState(long next, @Nullable UUID owner, PartitionFail
      */
     GroupPartitionState ownedBy(@Nullable UUID newOwner) {
         GroupPartitionState partition =
-                new GroupPartitionState(next, newOwner, failures.withoutCaughtUp(next));
-        return failed().isEmpty() || Objects.equals(owner, newOwner)
+                new GroupPartitionState(next, newOwner, failures.withoutCaughtUpStreams(next));
+        return failedStreams().isEmpty() || Objects.equals(owner, newOwner)
                 ? partition
-                : partition.withoutHolds().restarted();
+                : partition.withoutHolds().withNextParkingEpoch();
     }
 
     public GroupPartitionState withoutHolds() {
-        return changing(State.HELD, FailedStream::withoutHold);
+        return mapFailedStreams(State.HELD, FailedStream::endHold);
     }
 
     /** Starts a parking epoch, which makes the owner read the partition from its checkpoint. */
-    public GroupPartitionState restarted() {
-        return with(failures.suspecting(/* end= */ 0));
+    public GroupPartitionState withNextParkingEpoch() {
+        return withFailures(failures.markPoisonSuspects(/* end= */ 0));
     }
 
-    GroupPartitionState with(PartitionFailures newFailures) {
+    GroupPartitionState withFailures(PartitionFailures newFailures) {
         return new GroupPartitionState(next, owner, newFailures);
     }
 
     GroupPartitionState movedTo(long acknowledged) {
         long newNext = Math.max(next, acknowledged);
-        return new GroupPartitionState(newNext, owner, failures.moved(acknowledged));
+        return new GroupPartitionState(newNext, owner, failures.clearSuspectsBefore(acknowledged));
     }
 }

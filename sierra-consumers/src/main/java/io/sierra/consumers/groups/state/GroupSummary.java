@@ -6,7 +6,7 @@ package io.sierra.consumers.groups.state;
  */
 public record GroupSummary(String name, ConsumerGroup group, long lag) {
     /** Returns the number of a member's partitions. */
-    public int countOf(MemberState member) {
+    public int partitionCountOf(MemberState member) {
         return group.partitionsOf(member.id()).size();
     }
 }

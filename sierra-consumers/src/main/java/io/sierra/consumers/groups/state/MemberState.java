@@ -30,7 +30,7 @@ public record MemberState(
         this(id, name, node, nodeStartMillis, /* stall= */ null, Set.of());
     }
 
-    public MemberState with(@Nullable MemberStall newStall, Set<Integer> newUnreadable) {
+    public MemberState withHealth(@Nullable MemberStall newStall, Set<Integer> newUnreadable) {
         return new MemberState(id, name, node, nodeStartMillis, newStall, newUnreadable);
     }
 }

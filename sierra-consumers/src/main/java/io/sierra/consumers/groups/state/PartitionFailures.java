@@ -37,16 +37,16 @@ public record PartitionFailures(
     }
 
     /** Returns the time of the blamed event's next delivery. */
-    public long retryMillis() {
+    public long retryAtMillis() {
         return FailureEpochs.millisOf(epoch);
     }
 
-    public PartitionFailures with(FailedStreams streams) {
+    public PartitionFailures withFailedStreams(FailedStreams streams) {
         return new PartitionFailures(epoch, suspectsEnd, blamed, deliveries, streams);
     }
 
     /** Returns the sequence before which all events are acknowledged, even in failed streams. */
-    public long firstOpen(long next) {
+    public long firstUnacknowledgedSequence(long next) {
         return failed.all().stream().mapToLong(FailedStream::sequence).reduce(next, Math::min);
     }
 
@@ -54,20 +54,20 @@ public record PartitionFailures(
      * Returns true if the blamed event was rejected, and false if its member crashed. A crash makes
      * the event a suspect, whereas a rejection does not.
      */
-    public boolean blamesRejection() {
+    public boolean wasLastFailureRejection() {
         return suspectsEnd <= blamed;
     }
 
     /** Returns the event's number of failed deliveries after one more failure. */
-    public int deliveriesWith(Event event) {
+    public int failureCountIncluding(Event event) {
         return event.sequence() == blamed ? deliveries + 1 : 1;
     }
 
     /** Marks the events before sequence {@code end} as suspected poison events. */
-    public PartitionFailures suspecting(long end) {
+    public PartitionFailures markPoisonSuspects(long end) {
         // The deliveries of a suspect count as crashes. If a rejected event becomes a suspect, its
         // count restarts, so that its rejections do not count toward the delivery limit.
-        int kept = blamesRejection() && end > blamed ? 0 : deliveries;
+        int kept = wasLastFailureRejection() && end > blamed ? 0 : deliveries;
         return new PartitionFailures(epoch + 1, Math.max(suspectsEnd, end), blamed, kept, failed);
     }
 
@@ -86,43 +86,45 @@ public record PartitionFailures(
     }
 
     /** Counts a failed delivery against an event; see {@link RedeliveryBackoff}. */
-    public PartitionFailures blaming(Event event, long retryAtMillis) {
+    public PartitionFailures recordFailure(Event event, long retryAtMillis) {
         return new PartitionFailures(
-                FailureEpochs.recording(retryAtMillis, epoch),
+                FailureEpochs.epochAtLeast(retryAtMillis, epoch),
                 suspectsEnd,
                 event.sequence(),
-                deliveriesWith(event),
+                failureCountIncluding(event),
                 failed);
     }
 
     /** Parks the blamed event and the rest of its stream. */
-    public PartitionFailures parking(Event event, long nowMillis) {
-        var attempts = Attempts.withoutRejection(deliveriesWith(event), event.sequence() + 1);
+    public PartitionFailures park(Event event, long nowMillis) {
+        var attempts =
+                Attempts.withoutRejection(failureCountIncluding(event), event.sequence() + 1);
         var parked =
                 new FailedStream(
                         event.stream(),
                         event.version(),
                         event.sequence(),
-                        FailureEpochs.first(nowMillis),
+                        FailureEpochs.initialEpoch(nowMillis),
                         State.PARKED,
                         /* dueMillis= */ 0,
                         attempts);
-        return new PartitionFailures(epoch, suspectsEnd, 0, 0, failed.with(parked));
+        return new PartitionFailures(epoch, suspectsEnd, 0, 0, failed.withStream(parked));
     }
 
     /** Removes the streams that have caught up. Call only while no member reads the partition. */
-    public PartitionFailures withoutCaughtUp(long next) {
+    public PartitionFailures withoutCaughtUpStreams(long next) {
         FailedStreams left = failed;
         for (State state : List.of(State.RESUMING, State.RELEASED)) {
             left =
-                    left.changing(
-                            left.in(state), stream -> stream.sequence() < next ? stream : null);
+                    left.mapStreams(
+                            left.inState(state),
+                            stream -> stream.sequence() < next ? stream : null);
         }
-        return with(left);
+        return withFailedStreams(left);
     }
 
     /** Clears the suspects before an acknowledged sequence. */
-    public PartitionFailures moved(long acknowledged) {
+    public PartitionFailures clearSuspectsBefore(long acknowledged) {
         boolean isCleared = acknowledged > blamed;
         return new PartitionFailures(
                 epoch,

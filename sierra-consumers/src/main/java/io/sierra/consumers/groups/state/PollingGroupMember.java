@@ -43,13 +43,13 @@ public interface PollingGroupMember extends GroupMember {
     List<Rejection> rejections();
 
     /** Takes over the retry window, given the streams whose retries the joining request rejects. */
-    void continueRetries(List<FailedStream> failedAgain);
+    void inheritRetryWindow(List<FailedStream> failedAgain);
 
     /** Returns this member's progress; empty if the member is in another generation. */
-    List<PartitionAck> receipts(long generation);
+    List<PartitionAck> partitionAcks(long generation);
 
     /** Lets the member keep its page for this long, unless it has seen this request before. */
-    void extend(long request, long millis);
+    void extendAckDeadline(long request, long millis);
 
     /** The token of a joining poll. */
     interface Acknowledgement {
@@ -63,22 +63,22 @@ public interface PollingGroupMember extends GroupMember {
         long incarnation();
 
         /** Returns the positions that no reset of the group and no parking has invalidated. */
-        Map<Integer, Long> positionsIn(ConsumerGroup group);
+        Map<Integer, Long> validCheckpoints(ConsumerGroup group);
 
         /** Returns what the token acknowledges in the group's failed streams. */
-        List<StreamRetryProgress> progressIn(ConsumerGroup group, long nowMillis);
+        List<StreamRetryProgress> retryProgress(ConsumerGroup group, long nowMillis);
 
         /**
          * Returns the useful receipts, or none if the log no longer has their events. May block.
          */
-        List<PartitionAck> verifiedReceipts(Node node, Predicate<PartitionAck> isUseful);
+        List<PartitionAck> verifiedPartitionAcks(Node node, Predicate<PartitionAck> isUseful);
     }
 
     /** Returns the {@link System#nanoTime} at which the consumer was last polling. */
     long lastPollNanos();
 
     /** Returns the memory that this member may need beyond that of any member. */
-    long extraBytes();
+    long extraMemoryBytes();
 
     /** Tells the member whether the partitions are evenly divided, so that none will move to it. */
     void setBalanced(boolean isBalanced);

@@ -59,20 +59,21 @@ public final class RedeliveryBackoff {
     }
 
     /** Returns true if a member must wait. */
-    public static boolean pauses(
+    public static boolean isBackingOff(
             UUID member, ConsumerGroup group, long firstMillis, long nowMillis) {
-        return group.blamedOf(member)
-                        .anyMatch(failures -> pauses(failures, group, firstMillis, nowMillis))
+        return group.partitionFailuresOf(member)
+                        .anyMatch(failures -> isBackingOff(failures, group, firstMillis, nowMillis))
                 || group.partitions().stream()
                         .filter(partition -> member.equals(partition.owner()))
                         .anyMatch(partition ->
-                                pausingStream(partition, firstMillis, nowMillis) != null);
+                                streamCausingBackoff(partition, firstMillis, nowMillis) != null);
     }
 
     /** Returns the released stream whose failed delivery pauses a partition's owner, or null. */
-    public static @Nullable FailedStream pausingStream(
+    public static @Nullable FailedStream streamCausingBackoff(
             GroupPartitionState partition, long firstMillis, long nowMillis) {
-        SortedSet<FailedStream> released = partition.failed().in(FailedStream.State.RELEASED);
+        SortedSet<FailedStream> released =
+                partition.failedStreams().inState(FailedStream.State.RELEASED);
         return !released.isEmpty() && isPending(released.last().dueMillis(), firstMillis, nowMillis)
                 ? released.last()
                 : null;
@@ -82,12 +83,12 @@ public final class RedeliveryBackoff {
      * Returns true if a partition pauses its owner. A retry time that lies more than twice the
      * longest delay ahead must come from a wrong clock, and is ignored.
      */
-    public static boolean pauses(
+    public static boolean isBackingOff(
             PartitionFailures failures, ConsumerGroup group, long firstMillis, long nowMillis) {
 
         return failures.deliveries() > 0
-                && (group.maxDeliveries() > 0 || failures.blamesRejection())
-                && isPending(failures.retryMillis(), firstMillis, nowMillis);
+                && (group.maxDeliveries() > 0 || failures.wasLastFailureRejection())
+                && isPending(failures.retryAtMillis(), firstMillis, nowMillis);
     }
 
     private static boolean isPending(long retryMillis, long firstMillis, long nowMillis) {

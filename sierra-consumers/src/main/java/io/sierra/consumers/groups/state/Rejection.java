@@ -30,12 +30,12 @@ public record Rejection(int partitionId, long sequence, String reason, long dela
     }
 
     /** Returns the error text for a position that the acknowledged page does not contain. */
-    public String notInPage() {
+    public String notInPageError() {
         return "REJECT %d %d names no event of the page that ACK acknowledges: pass the event's partition_id and partition_sequence"
                 .formatted(partitionId, sequence);
     }
 
-    public Rejection at(int newPartitionId, long newSequence) {
+    public Rejection withPosition(int newPartitionId, long newSequence) {
         return new Rejection(newPartitionId, newSequence, reason, delayMillis);
     }
 }

@@ -20,7 +20,7 @@ public record RetriedEvent(
         return progress.partitionId();
     }
 
-    public RetriedEvent with(StreamRetryProgress further) {
+    public RetriedEvent withProgress(StreamRetryProgress further) {
         return new RetriedEvent(sequence, version, further, isProbe, isSuspect, hasPriority);
     }
 }

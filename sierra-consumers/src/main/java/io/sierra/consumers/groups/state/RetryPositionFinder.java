@@ -28,7 +28,7 @@ public record RetryPositionFinder(
     /**
      * Returns the key that the stream's id implies, or null if that key is in another partition.
      */
-    public @Nullable PartitionKey impliedKey() {
+    public @Nullable PartitionKey defaultPartitionKey() {
         PartitionKey key = node.keyRule().keyOf(StreamId.of(stream.id()));
         return node.partitioning().partitionOf(key) == partitionId ? key : null;
     }
@@ -46,13 +46,13 @@ public record RetryPositionFinder(
      * @param onPause receives the sequence at which the search has ended among expired events
      * @return null if the search has found none of the stream's events before {@code end}
      */
-    public @Nullable PartitionKey searchKey(long end, EventVisitor others, LongConsumer onPause)
-            throws IOException {
+    public @Nullable PartitionKey searchPartitionKey(
+            long end, EventVisitor others, LongConsumer onPause) throws IOException {
         KeySearch search = new KeySearch(StreamId.of(stream.id()), others);
         ScanSkipBudget skips = new ScanSkipBudget();
         long from = Math.max(0, stream.sequence() - 1);
         while (search.continues && from != ScanRange.NO_MORE && from < end) {
-            if (skips.isSpent()) {
+            if (skips.isExhausted()) {
                 onPause.accept(from);
                 break;
             }
@@ -73,7 +73,7 @@ public record RetryPositionFinder(
      * Returns a version from which a scan misses no event at or after the cursor. After an accepted
      * loss, new events may reuse the versions before the stored version.
      */
-    public long safeVersion(PartitionKey key) throws IOException {
+    public long safeStartVersion(PartitionKey key) throws IOException {
         StreamId id = StreamId.of(stream.id());
         VersionSearch search = new VersionSearch(stream);
         long last = stream.version() - 1;

@@ -22,15 +22,15 @@ public record StreamHoldRequest(Map<Integer, Set<String>> byPartition) {
         return byPartition.keySet();
     }
 
-    public Set<String> in(int partitionId) {
+    public Set<String> heldStreamsOf(int partitionId) {
         return byPartition.getOrDefault(partitionId, Set.of());
     }
 
     /** Returns those of a partition's failed streams that may be delivered. */
-    public FailedStreams deliverableOf(int partitionId, FailedStreams streams) {
+    public FailedStreams deliverableStreams(int partitionId, FailedStreams streams) {
         FailedStreams others = streams;
-        for (String id : in(partitionId)) {
-            others = others.without(id);
+        for (String id : heldStreamsOf(partitionId)) {
+            others = others.withoutStream(id);
         }
         return others;
     }

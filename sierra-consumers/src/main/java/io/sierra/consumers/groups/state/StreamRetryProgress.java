@@ -21,13 +21,13 @@ public record StreamRetryProgress(
                 partitionId, stream, epoch, Math.max(next, position), version, rejoins);
     }
 
-    public StreamRetryProgress rejoining() {
+    public StreamRetryProgress withRejoin() {
         return new StreamRetryProgress(
                 partitionId, stream, epoch, next, version, /* rejoins= */ true);
     }
 
     /** Returns the report of a member that has acknowledged a position, and reads no further. */
-    public StreamRetryProgress endingAt(long position) {
+    public StreamRetryProgress withFinalPosition(long position) {
         return new StreamRetryProgress(
                 partitionId,
                 stream,

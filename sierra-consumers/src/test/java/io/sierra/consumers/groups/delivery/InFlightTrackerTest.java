@@ -40,8 +40,8 @@ final class InFlightTrackerTest {
 
         tracker.acknowledge(0);
 
-        assertThat(tracker.snapshot().givenUp()).isEqualTo(Map.of(1, 21L));
-        assertThat(tracker.snapshot().positions()).isEqualTo(Map.of(0, 10L, 1, 21L));
+        assertThat(tracker.currentState().revokedCheckpoints()).isEqualTo(Map.of(1, 21L));
+        assertThat(tracker.currentState().positions()).isEqualTo(Map.of(0, 10L, 1, 21L));
     }
 
     @Test
@@ -51,13 +51,13 @@ final class InFlightTrackerTest {
         assertThat(tracker.apply(new GroupInstruction.Revoke(Set.of())))
                 .isEqualTo(change(Map.of(0, 11L, 1, 21L), 0));
         tracker.acknowledge(1);
-        assertThat(tracker.snapshot().givenUp()).isEmpty();
+        assertThat(tracker.currentState().revokedCheckpoints()).isEmpty();
     }
 
     @Test
     void repeatedAssignment_changesNothingButCountsAsAnInstruction() {
         assertThat(assign(/* generation= */ 0, Map.of(0, 10L, 1, 20L))).isNull();
-        assertThat(tracker.snapshot().instructions()).isEqualTo(2);
+        assertThat(tracker.currentState().instructions()).isEqualTo(2);
     }
 
     private @Nullable AssignmentChange startRedeliveryOfPartition0(long start, long suspectsEnd) {
@@ -78,23 +78,23 @@ final class InFlightTrackerTest {
 
         tracker.acknowledge(1);
 
-        assertThat(tracker.snapshot().positions()).isEqualTo(Map.of(0, 4L, 1, 21L));
-        assertThat(tracker.snapshot().epochs()).isEqualTo(Map.of(0, 1L));
+        assertThat(tracker.currentState().positions()).isEqualTo(Map.of(0, 4L, 1, 21L));
+        assertThat(tracker.currentState().epochs()).isEqualTo(Map.of(0, 1L));
     }
 
     @Test
     void suspectedPoisonEvents_areDeliveredOneAtATime() {
         startRedeliveryOfPartition0(10, /* suspectsEnd= */ 11);
-        assertThat(tracker.hasRoom()).isFalse();
+        assertThat(tracker.canSendMore()).isFalse();
         tracker.acknowledge(1);
-        assertThat(tracker.hasRoom()).isTrue();
+        assertThat(tracker.canSendMore()).isTrue();
         tracker.onSent(/* cursor= */ 2, /* partitionId= */ 0, /* sequence= */ 10, null);
-        assertThat(tracker.hasRoom()).isFalse();
+        assertThat(tracker.canSendMore()).isFalse();
 
         tracker.acknowledge(2);
         tracker.onSent(/* cursor= */ 3, /* partitionId= */ 0, /* sequence= */ 11, null);
 
-        assertThat(tracker.hasRoom()).isTrue();
+        assertThat(tracker.canSendMore()).isTrue();
     }
 
     @Test
@@ -104,6 +104,6 @@ final class InFlightTrackerTest {
 
         tracker.acknowledge(1);
 
-        assertThat(tracker.snapshot().positions()).isEqualTo(Map.of(0, 0L));
+        assertThat(tracker.currentState().positions()).isEqualTo(Map.of(0, 0L));
     }
 }

@@ -68,7 +68,7 @@ final class RetryReaderTest {
 
     private static void append(PartitionKey key, List<NewEvent> events) {
         var append = new Command.AppendMany(key, events, List.of());
-        assertThat(BlockingAppend.to(node, append)).isInstanceOf(AppendResult.Appended.class);
+        assertThat(BlockingAppend.append(node, append)).isInstanceOf(AppendResult.Appended.class);
     }
 
     @AfterAll
@@ -88,7 +88,7 @@ final class RetryReaderTest {
 
     private void add(FailedStream... added) {
         for (FailedStream stream : added) {
-            streams = streams.with(stream);
+            streams = streams.withStream(stream);
         }
     }
 
@@ -123,20 +123,20 @@ final class RetryReaderTest {
         assertThat(streamsAt(Load.IDLE)).containsExactly("d", "c", "b", "a");
         assertThat(streamsAt(Load.CAUGHT_UP)).containsExactly("d", "c");
         assertThat(streamsAt(Load.BACKLOG)).containsExactly("d");
-        assertThat(streams.in(State.DELAYED)).hasSize(6);
+        assertThat(streams.inState(State.DELAYED)).hasSize(6);
     }
 
     @Test
     void requestedRetries_delayNoLaterFirstRetry_andIgnoreAClockThatIsAhead() throws IOException {
-        add(delayed("a", 1, 10), delayed("b", 7, 999).retriedAt(20), delayed("c", 1, 30));
-        add(delayed("d", 7, 999).retriedAt(NOW_MILLIS + 1));
+        add(delayed("a", 1, 10), delayed("b", 7, 999).retryOnRequest(20), delayed("c", 1, 30));
+        add(delayed("d", 7, 999).retryOnRequest(NOW_MILLIS + 1));
 
         assertThat(streamsAt(Load.IDLE)).containsExactly("d", "c", "b", "a");
     }
 
     @Test
     void retryOfAllStreams_keepsAFirstRetryAhead() throws IOException {
-        add(delayed("a", 7, 999).retriedAt(20), delayed("b", 1, 999).retriedAt(20));
+        add(delayed("a", 7, 999).retryOnRequest(20), delayed("b", 1, 999).retryOnRequest(20));
 
         assertThat(streamsAt(Load.IDLE)).containsExactly("b", "a");
     }
@@ -159,7 +159,7 @@ final class RetryReaderTest {
 
         assertThat(sequencesOf(batch)).containsExactly(0L);
         assertThat(batch.events().getFirst().progress().next()).isEqualTo(5);
-        assertThat(batch.probes()).isOne();
+        assertThat(batch.failedEventCount()).isOne();
         assertThat(batch.hasMore()).isTrue();
     }
 
@@ -172,7 +172,7 @@ final class RetryReaderTest {
 
         assertThat(sequencesOf(batch)).containsExactly(5L, 7L);
         assertThat(batch.events().getLast().progress().next()).isEqualTo(end);
-        assertThat(batch.probes()).isZero();
+        assertThat(batch.failedEventCount()).isZero();
         assertThat(batch.hasMore()).isFalse();
     }
 
@@ -201,7 +201,7 @@ final class RetryReaderTest {
 
     @Test
     void suspect_isAloneInItsBatch() throws IOException {
-        add(delayed("a", 2, 10).suspecting(0), delayed("b", 2, 20));
+        add(delayed("a", 2, 10).markPoisonSuspect(0), delayed("b", 2, 20));
         assertThat(streamsAt(Load.IDLE)).containsExactly("a");
 
         add(delayed("c", 2, 5));
@@ -236,8 +236,10 @@ final class RetryReaderTest {
         long last = first + expired;
         append(CHOSEN_KEY, List.of(NewEvent.of("late", "E", "")));
         append(
-                Tombstone.keyOf(0),
-                List.of(ExpiryTombstoneFactory.prefix(0, "old", List.of(), first, last)));
+                Tombstone.partitionKeyOf(0),
+                List.of(
+                        ExpiryTombstoneFactory.createPrefixExpiry(
+                                0, "old", List.of(), first, last)));
         end = last + 2;
         FailedStream stream = delayed("a", 1, 0);
         add(new FailedStream("late", 0, first + 1, 1, State.DELAYED, 0, stream.attempts()));
@@ -255,9 +257,9 @@ final class RetryReaderTest {
     void finder_searchesTheKeyWithinItsBounds_andLowersAReusedVersion() throws IOException {
         var finder = new RetryPositionFinder(node, node.reader(), 0, resuming("客户", 8, 50), end);
 
-        assertThat(finder.searchKey(end, _ -> true, _ -> {})).isEqualTo(CHOSEN_KEY);
-        assertThat(finder.searchKey(end, _ -> false, _ -> {})).isNull();
-        assertThat(finder.searchKey(8, _ -> true, _ -> {})).isNull();
-        assertThat(finder.safeVersion(CHOSEN_KEY)).isOne();
+        assertThat(finder.searchPartitionKey(end, _ -> true, _ -> {})).isEqualTo(CHOSEN_KEY);
+        assertThat(finder.searchPartitionKey(end, _ -> false, _ -> {})).isNull();
+        assertThat(finder.searchPartitionKey(8, _ -> true, _ -> {})).isNull();
+        assertThat(finder.safeStartVersion(CHOSEN_KEY)).isOne();
     }
 }

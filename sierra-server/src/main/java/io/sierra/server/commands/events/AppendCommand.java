@@ -35,8 +35,8 @@ final class AppendCommand implements ServerCommand {
         StreamCheck after = null;
         while (!words.atEnd()) {
             if (words.takeKeyword(EventArguments.PARTITION_KEY)) {
-                PartitionKey key = words.takeOptionalKey();
-                ArgumentCursor.requireFirst(explicitKey == null, "partition key");
+                PartitionKey key = words.takePartitionKeyOptionValue();
+                ArgumentCursor.requireNotDuplicate(explicitKey == null, "partition key");
                 explicitKey = key;
             } else if (words.takeKeyword("FRACTION")) {
                 draft.takeFraction(words);
@@ -45,15 +45,15 @@ final class AppendCommand implements ServerCommand {
                 throw ArgumentCursor.invalidArgument(
                         "payload already specified as third value: " + FORM);
             } else if (!draft.takeOption(words)) {
-                draft.refuseMisspelledOption(words);
+                draft.rejectMisspelledOption(words);
                 throw hasPositionalPayload && words.isText()
                         ? ArgumentCursor.invalidArgument("too many values: " + FORM)
-                        : words.unexpected(OPTIONS);
+                        : words.unexpectedArgumentError(OPTIONS);
             }
         }
-        draft.refuseOptionAsPayload();
+        draft.rejectOptionAsPayload();
         draft.requireVersion(words.options());
-        PartitionKey key = words.keyOf(draft.streamId(), explicitKey);
+        PartitionKey key = words.resolvePartitionKey(draft.streamId(), explicitKey);
         Command.Append append = new Command.Append(key, draft.toEvent());
         return after == null
                 ? new Request.Append(append)

@@ -42,7 +42,9 @@ final class AppendManyCommand implements ServerCommand {
         for (EventArguments draft : drafts) {
             draft.requireVersion(words.options());
             if (events.isEmpty() || !events.getLast().streamId().equals(draft.streamId())) {
-                var _ = words.keyOf(draft.streamId(), key); // throws if the key does not match
+                var _ =
+                        words.resolvePartitionKey(
+                                draft.streamId(), key); // throws if the key does not match
             }
             events.add(draft.toEvent());
         }
@@ -73,12 +75,12 @@ final class AppendManyCommand implements ServerCommand {
                     "EMAPPEND has no PARTITION_KEY option: pass the partition key as the first"
                             + " argument");
         }
-        refuseMistakeAsNextStream(words, draft.streamId());
+        rejectMistakeAsNextStream(words, draft.streamId());
         return draft;
     }
 
     /** Any word that is no option starts the next event, including a misspelled option. */
-    private static void refuseMistakeAsNextStream(ArgumentCursor words, StreamId previous) {
+    private static void rejectMistakeAsNextStream(ArgumentCursor words, StreamId previous) {
         byte[] next = words.peek(0);
         if (next == null
                 || Arrays.equals(next, previous.utf8())

@@ -9,7 +9,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.List;
 
 /**
@@ -21,10 +21,10 @@ public final class CheckCommand implements ServerCommand {
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
         StreamId streamId = words.takeStreamId("stream id");
         ExpectedVersion expected = takeExpected(words);
-        PartitionKey key = words.takeKeyOf(streamId);
+        PartitionKey key = words.takePartitionKeyOrDefault(streamId);
         words.requireEnd();
         if (!client.transaction().isOpen()) {
-            throw new RefusedException("ERR ECHECK without MULTI");
+            throw new CommandRejectedException("ERR ECHECK without MULTI");
         }
         StreamCheck check = new StreamCheck(streamId, expected, /* eventsBefore= */ 0);
         return new Request.Append(new AppendMany(key, List.of(), List.of(check)));
@@ -32,7 +32,7 @@ public final class CheckCommand implements ServerCommand {
 
     private static ExpectedVersion takeExpected(ArgumentCursor words) {
         if (words.takeNumber()) {
-            return ExpectedVersion.at(words.number());
+            return ExpectedVersion.at(words.lastNumber());
         }
         if (words.takeKeyword("EXISTS")) {
             return ExpectedVersion.exists();
@@ -40,6 +40,6 @@ public final class CheckCommand implements ServerCommand {
         if (words.takeKeyword("EMPTY")) {
             return ExpectedVersion.empty();
         }
-        throw words.unexpected("version, exists or empty");
+        throw words.unexpectedArgumentError("version, exists or empty");
     }
 }

@@ -24,7 +24,7 @@ final class CountCommand implements ServerCommand.NonTransactional {
             } else if (words.takeKeyword("BY")) {
                 by = takeGrouping(words);
             } else {
-                throw words.unexpected("PREFIX, BY or end of input");
+                throw words.unexpectedArgumentError("PREFIX, BY or end of input");
             }
         }
         return new CountEvents(prefix, by);
@@ -37,13 +37,14 @@ final class CountCommand implements ServerCommand.NonTransactional {
         if (words.takeKeyword("DAY")) {
             return EventGrouping.DAY;
         }
-        throw words.unexpected("NAME or DAY after BY");
+        throw words.unexpectedArgumentError("NAME or DAY after BY");
     }
 
     record CountEvents(String prefix, EventGrouping by) implements ClientReadRequest.Listing {
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
-            StreamListingReplies.counts(VisibleStreamLister.count(prefix, by, context), by, out);
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
+            StreamListingReplies.writeCounts(
+                    VisibleStreamLister.count(prefix, by, context), by, out);
         }
     }
 }

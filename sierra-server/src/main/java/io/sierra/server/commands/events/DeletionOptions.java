@@ -19,15 +19,15 @@ record DeletionOptions(@Nullable PartitionKey key, @Nullable EventId id, boolean
         boolean isForced = false;
         while (!words.atEnd()) {
             if (words.takeKeyword("PARTITION_KEY")) {
-                ArgumentCursor.requireFirst(key == null, "partition key");
-                key = words.takeOptionalKey();
+                ArgumentCursor.requireNotDuplicate(key == null, "partition key");
+                key = words.takePartitionKeyOptionValue();
             } else if (words.takeKeyword("EVENT_ID")) {
-                ArgumentCursor.requireFirst(id == null, "event id");
+                ArgumentCursor.requireNotDuplicate(id == null, "event id");
                 id = EventId.of(words.takeUuidAfter("EVENT_ID"));
             } else if (allowsForce && words.takeKeyword("FORCE")) {
                 isForced = true;
             } else {
-                throw words.unexpected(
+                throw words.unexpectedArgumentError(
                         "PARTITION_KEY, EVENT_ID%s or end of input"
                                 .formatted(allowsForce ? ", FORCE" : ""));
             }

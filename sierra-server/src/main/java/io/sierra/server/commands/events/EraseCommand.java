@@ -36,13 +36,13 @@ final class EraseCommand implements ServerCommand.NonTransactional {
         EventDeletionRequest request =
                 new EventDeletionRequest(
                         streamId,
-                        words.keyOf(streamId, options.key()),
+                        words.resolvePartitionKey(streamId, options.key()),
                         options.id(),
                         Tombstone.EVENT_NAME);
         boolean hasExplicitKey = options.key() != null;
         Execution execution =
-                new Execution(client.node(), client.access().account(), request, first, last);
-        return request.request(
+                new Execution(client.node(), client.permissions().account(), request, first, last);
+        return request.toRequest(
                 client,
                 hasExplicitKey ? execution::withExplicitKey : execution::withImpliedKeys,
                 (stored, out) -> request.write(stored, execution.erasesDeadline, out));
@@ -97,10 +97,10 @@ final class EraseCommand implements ServerCommand.NonTransactional {
                     new SnapshotEraser(
                             node,
                             user,
-                            account == null ? null : account.limits(),
+                            account == null ? null : account.userIfRestricted(),
                             under(keyed.key()));
             Stored stored =
-                    keyed.store(
+                    keyed.appendTombstone(
                             node,
                             user,
                             (reader, partitionId, watermark, _) -> {
@@ -128,7 +128,8 @@ final class EraseCommand implements ServerCommand.NonTransactional {
             if (first > last) {
                 throw ArgumentCursor.invalidArgument(ErasureErrors.reversedRange(first, last));
             }
-            NewTombstone tombstone = factory.make(node.reader(), partitionId, watermark, user);
+            NewTombstone tombstone =
+                    factory.createTombstone(node.reader(), partitionId, watermark, user);
             if (tombstone != null) {
                 return tombstone;
             }

@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 record EraseTombstoneFactory(EventDeletionRequest request, long first, long last)
         implements EventDeletionRequest.Maker {
     @Override
-    public @Nullable NewTombstone make(
+    public @Nullable NewTombstone createTombstone(
             EventReader reader, int partitionId, long watermark, String user) throws IOException {
         StreamId streamId = request.streamId();
         long positions =
-                CheckpointStreamNaming.checkpointAmongLast(
+                CheckpointStreamNaming.recentCheckpointVersion(
                         /* count= */ 1, reader, streamId, request.key(), watermark);
         if (first >= positions
                 && first <= reader.streamVersion(streamId, request.key(), watermark)) {
@@ -35,7 +35,7 @@ record EraseTombstoneFactory(EventDeletionRequest request, long first, long last
                             .formatted(first, streamId, StreamTrimOperation.CHECKPOINT_STAYS));
         }
         NewTombstone tombstone =
-                NewTombstone.includingTrimmed(
+                NewTombstone.createErasureIncludingTrimmed(
                         reader,
                         partitionId,
                         streamId,
@@ -99,7 +99,7 @@ record EraseTombstoneFactory(EventDeletionRequest request, long first, long last
                         && existsIn(node, partitionId, watermark);
         NewTombstone tombstone = empty(/* endVersion= */ 1, partitionId, watermark, user);
         return hasOtherKey
-                        || CheckpointStreamNaming.contains(stream.toString())
+                        || CheckpointStreamNaming.isCheckpointStream(stream.toString())
                         || coversDeadline(tombstone, reader, watermark)
                 ? null
                 : tombstone;
@@ -110,7 +110,7 @@ record EraseTombstoneFactory(EventDeletionRequest request, long first, long last
         return first
                         == node.reader().streamVersion(request.streamId(), request.key(), watermark)
                                 + 1
-                && HistoryIdFile.LOSS.of(node.storeStatus().dataDirectory()).isPresent();
+                && HistoryIdFile.LOSS.read(node.storeStatus().dataDirectory()).isPresent();
     }
 
     private boolean existsIn(Node node, int partitionId, long watermark) throws IOException {
@@ -145,6 +145,6 @@ record EraseTombstoneFactory(EventDeletionRequest request, long first, long last
         return NewTombstone.of(
                 erasure,
                 request.id(),
-                TombstonePayload.writeErasure(erasure, request.key(), user, from, end));
+                TombstonePayload.encodeErasure(erasure, request.key(), user, from, end));
     }
 }

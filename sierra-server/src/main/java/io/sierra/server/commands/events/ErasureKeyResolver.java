@@ -29,7 +29,7 @@ record ErasureKeyResolver(Node node, StreamErasure erasure) {
 
     /** Rejects an explicit key that the stream has never used, if another key has its contents. */
     void checkExplicitKey() throws IOException {
-        StreamId base = SnapshotStreamNaming.baseOf(stream());
+        StreamId base = SnapshotStreamNaming.baseStreamOf(stream());
         boolean isKnownKey = base != null && exists(base, erasure.key());
         for (StreamId erased : erasedStreams()) {
             isKnownKey = isKnownKey || exists(erased, erasure.key());
@@ -44,7 +44,7 @@ record ErasureKeyResolver(Node node, StreamErasure erasure) {
      * the default key of its stream. The reply describes the erasure under the last key.
      */
     List<PartitionKey> impliedKeys() throws IOException {
-        StreamId base = SnapshotStreamNaming.baseOf(stream());
+        StreamId base = SnapshotStreamNaming.baseStreamOf(stream());
         PartitionKey usual = base == null ? erasure.key() : node.keyRule().keyOf(base);
         List<PartitionKey> keys = Stream.of(erasure.key(), usual).distinct().toList();
         requireNoContentsOutside(keys);
@@ -54,7 +54,7 @@ record ErasureKeyResolver(Node node, StreamErasure erasure) {
         if (!exists(stream(), usual)) {
             return List.of(erasure.key());
         }
-        if (!erasure.isWhole()) {
+        if (!erasure.coversAllVersions()) {
             throw keyRequired(keys); // each key has its own versions
         }
         return keys;
@@ -78,12 +78,12 @@ record ErasureKeyResolver(Node node, StreamErasure erasure) {
             for (PartitionKey key : lookup.keysWithEvents(erased)) {
                 // The snapshots under their own key are erased with their stream.
                 boolean isIncluded =
-                        Objects.equals(erased, SnapshotStreamNaming.of(stream()))
+                        Objects.equals(erased, SnapshotStreamNaming.snapshotStreamOf(stream()))
                                 && key.equals(node.keyRule().keyOf(erased));
                 if (!isIncluded
                         && !StreamTrimOperation.isReserved(erased, key)
-                        && UnerasedEventCheck.exists(
-                                node.reader(), erased, key, LatestEnd.of(node, key))) {
+                        && UnerasedEventCheck.hasUnerasedEvent(
+                                node.reader(), erased, key, LatestEnd.awaitWatermark(node, key))) {
                     keys.add(key);
                 }
             }
@@ -95,7 +95,7 @@ record ErasureKeyResolver(Node node, StreamErasure erasure) {
     /** Returns the stream, and those that hold its snapshots and deadlines. */
     private List<StreamId> erasedStreams() {
         List<StreamId> streams = new ArrayList<>(List.of(stream()));
-        StreamId snapshots = SnapshotStreamNaming.of(stream());
+        StreamId snapshots = SnapshotStreamNaming.snapshotStreamOf(stream());
         if (snapshots != null && SystemStreamKind.of(stream().toString()) == null) {
             streams.add(snapshots);
         }
@@ -106,7 +106,7 @@ record ErasureKeyResolver(Node node, StreamErasure erasure) {
     }
 
     private boolean exists(StreamId id, PartitionKey key) throws IOException {
-        return node.reader().streamVersion(id, key, LatestEnd.of(node, key)) >= 0;
+        return node.reader().streamVersion(id, key, LatestEnd.awaitWatermark(node, key)) >= 0;
     }
 
     private RuntimeException keyRequired(List<PartitionKey> keys) {

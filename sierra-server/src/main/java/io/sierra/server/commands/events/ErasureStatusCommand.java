@@ -9,7 +9,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.bucket.EraseStatus;
 import java.io.IOException;
@@ -33,15 +33,16 @@ final class ErasureStatusCommand implements ServerCommand.NonTransactional {
     }
 
     private static void begin(@Nullable StreamId streamId, CommandDispatcher client) {
-        User limits = client.access().limits();
+        User limits = client.permissions().userIfRestricted();
         if (streamId != null && limits != null && !limits.mayAppendTo(streamId)) {
-            client.access().requireReadable(streamId);
+            client.permissions().requireReadable(streamId);
         }
         if (client.node().availability().fencingReason() != null) {
-            throw new RefusedException(new Failure.NoLeader(0)); // the reply names the fence
+            throw new CommandRejectedException(
+                    new Failure.NoLeader(0)); // the reply names the fence
         }
-        boolean seesAll = client.access().seesEveryStream();
-        client.async()
+        boolean seesAll = client.permissions().mayReadAllStreams();
+        client.asyncCommand()
                 .beginBlocking(() -> {
                     List<NodeErasureStatus> nodes =
                             client.node().storeStatus().eraseStatusByNode(streamId);
@@ -50,7 +51,7 @@ final class ErasureStatusCommand implements ServerCommand.NonTransactional {
                                     ? OptionalInt.empty()
                                     : OptionalInt.of(
                                             snapshotsRemain(client.node(), streamId, nodes));
-                    return () -> write(nodes, snapshots, seesAll, client.reply());
+                    return () -> write(nodes, snapshots, seesAll, client.replyWriter());
                 });
     }
 
@@ -69,28 +70,28 @@ final class ErasureStatusCommand implements ServerCommand.NonTransactional {
 
     private static void write(
             List<NodeErasureStatus> nodes, OptionalInt snapshots, boolean seesAll, RespWriter out) {
-        out.arrayHeader(nodes.size());
+        out.writeArrayHeader(nodes.size());
         for (NodeErasureStatus node : nodes) {
             EraseStatus status = node.status();
-            out.mapHeader(FIELDS + (snapshots.isPresent() ? 1 : 0));
-            out.bulk("node");
-            out.integer(node.node());
-            out.bulk("waiting");
-            out.integerOrNull(status == null ? UNKNOWN : status.waiting());
-            out.bulk("segments_left");
-            out.integerOrNull(status == null ? UNKNOWN : status.segmentsLeft());
-            out.bulk("oldest");
-            out.integerOrNull(
+            out.writeMapHeader(FIELDS + (snapshots.isPresent() ? 1 : 0));
+            out.writeBulkString("node");
+            out.writeInteger(node.node());
+            out.writeBulkString("waiting");
+            out.writeIntegerOrNull(status == null ? UNKNOWN : status.waiting());
+            out.writeBulkString("segments_left");
+            out.writeIntegerOrNull(status == null ? UNKNOWN : status.segmentsLeft());
+            out.writeBulkString("oldest");
+            out.writeIntegerOrNull(
                     status == null || status.oldestMillis() == 0 ? UNKNOWN : status.oldestMillis());
             String problem =
                     status == null
                             ? node.problem()
-                            : (seesAll ? status : status.withoutNames()).problem();
-            out.bulk("waits_for");
-            out.bulk(problem == null ? "" : problem);
+                            : (seesAll ? status : status.withoutStreamNames()).problem();
+            out.writeBulkString("waits_for");
+            out.writeBulkString(problem == null ? "" : problem);
             if (snapshots.isPresent()) {
-                out.bulk("snapshots_remain");
-                out.integerOrNull(snapshots.getAsInt());
+                out.writeBulkString("snapshots_remain");
+                out.writeIntegerOrNull(snapshots.getAsInt());
             }
         }
     }

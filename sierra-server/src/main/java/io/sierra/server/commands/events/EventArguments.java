@@ -50,7 +50,7 @@ final class EventArguments {
         if (isVerbatim(words.peek(0))) {
             words.skip();
         } else {
-            refuse(MistypedAppendCheck.problemWithEvent(streamId.utf8(), name, words.peek(0)));
+            reject(MistypedAppendCheck.problemWithEvent(streamId.utf8(), name, words.peek(0)));
         }
         return new EventArguments(streamId, name);
     }
@@ -60,7 +60,7 @@ final class EventArguments {
         return Arrays.equals(word, VERBATIM);
     }
 
-    private static void refuse(@Nullable String problem) {
+    private static void reject(@Nullable String problem) {
         if (problem != null) {
             throw ArgumentCursor.invalidArgument(problem);
         }
@@ -86,16 +86,16 @@ final class EventArguments {
             return false;
         }
         payloadPosition = words.position();
-        payload = words.takeData();
+        payload = words.takeBytes();
         return true;
     }
 
     /**
      * Throws if the positional payload is an option. Other errors explain more, so call it last.
      */
-    void refuseOptionAsPayload() {
+    void rejectOptionAsPayload() {
         if (payloadPosition >= 0 && payload != null) {
-            refuse(MistypedAppendCheck.problemWithPositionalPayload(payload));
+            reject(MistypedAppendCheck.problemWithPositionalPayload(payload));
         }
     }
 
@@ -103,13 +103,13 @@ final class EventArguments {
      * Throws if an unexpected argument is a misspelled option, or the value of a misspelled option
      * that was taken for the positional payload.
      */
-    void refuseMisspelledOption(ArgumentCursor words) {
+    void rejectMisspelledOption(ArgumentCursor words) {
         int unexpected = words.position();
-        words.refuseMisspelledOption();
+        words.rejectMisspelledOption();
         if (unexpected == payloadPosition + 1) {
-            words.backTo(payloadPosition);
-            words.refuseMisspelledOption();
-            words.backTo(unexpected);
+            words.rewindTo(payloadPosition);
+            words.rejectMisspelledOption();
+            words.rewindTo(unexpected);
         }
     }
 
@@ -117,23 +117,23 @@ final class EventArguments {
     boolean takeOption(ArgumentCursor words) {
         if (words.takeKeyword(EXPECTED_VERSION)) {
             ExpectedVersion expected = takeExpectedVersion(words);
-            ArgumentCursor.requireFirst(expectedVersion == null, "expected version");
+            ArgumentCursor.requireNotDuplicate(expectedVersion == null, "expected version");
             expectedVersion = expected;
         } else if (words.takeKeyword(PAYLOAD)) {
             byte[] data = takeData(words, PAYLOAD);
-            ArgumentCursor.requireFirst(payload == null, "payload");
+            ArgumentCursor.requireNotDuplicate(payload == null, "payload");
             payload = data;
         } else if (words.takeKeyword(METADATA)) {
             byte[] data = takeData(words, METADATA);
-            ArgumentCursor.requireFirst(metadata == null, "metadata");
+            ArgumentCursor.requireNotDuplicate(metadata == null, "metadata");
             metadata = data;
         } else if (words.takeKeyword(EVENT_ID)) {
             EventId given = EventId.of(words.takeUuidAfter(EVENT_ID));
-            ArgumentCursor.requireFirst(id == null, "event id");
+            ArgumentCursor.requireNotDuplicate(id == null, "event id");
             id = given;
         } else if (words.takeKeyword(TIMESTAMP)) {
             long millis = takeTimestamp(words);
-            ArgumentCursor.requireFirst(timestampMillis == NewEvent.NOW, "timestamp");
+            ArgumentCursor.requireNotDuplicate(timestampMillis == NewEvent.NOW, "timestamp");
             timestampMillis = millis;
         } else {
             return false;
@@ -144,7 +144,8 @@ final class EventArguments {
     /** Consumes the value of EAPPEND's option FRACTION. */
     void takeFraction(ArgumentCursor words) {
         long fraction = words.takeNumber("number after FRACTION");
-        ArgumentCursor.requireFirst(!SubMillisecondTimestamp.is(timestampMillis), "fraction");
+        ArgumentCursor.requireNotDuplicate(
+                !SubMillisecondTimestamp.is(timestampMillis), "fraction");
         if (timestampMillis == NewEvent.NOW
                 || timestampMillis >= SubMillisecondTimestamp.END_MILLIS) {
             throw ArgumentCursor.invalidArgument(
@@ -158,21 +159,21 @@ final class EventArguments {
     }
 
     private static long takeTimestamp(ArgumentCursor words) {
-        words.refuseSeconds(TIMESTAMP);
+        words.rejectSeconds(TIMESTAMP);
         return words.takeEventTime(TIMESTAMP);
     }
 
     private static byte[] takeData(ArgumentCursor words, String option) {
-        byte[] data = words.takeData();
+        byte[] data = words.takeBytes();
         if (data == null) {
-            throw words.unexpected("data after " + option);
+            throw words.unexpectedArgumentError("data after " + option);
         }
         return data;
     }
 
     private static ExpectedVersion takeExpectedVersion(ArgumentCursor words) {
         if (words.takeNumber()) {
-            return new ExpectedVersion.Exactly(words.number());
+            return new ExpectedVersion.Exactly(words.lastNumber());
         }
         if (words.takeKeyword("ANY")) {
             return ANY;
@@ -183,7 +184,8 @@ final class EventArguments {
         if (words.takeKeyword("EMPTY")) {
             return EMPTY;
         }
-        throw words.unexpected("number, any, exists or empty after " + EXPECTED_VERSION);
+        throw words.unexpectedArgumentError(
+                "number, any, exists or empty after " + EXPECTED_VERSION);
     }
 
     /** Rejects an expected version of {@code any} or {@code exists} in strict versioning mode. */

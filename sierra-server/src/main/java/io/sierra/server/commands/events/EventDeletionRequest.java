@@ -16,8 +16,8 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.LatestEnd;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
@@ -44,7 +44,7 @@ public record EventDeletionRequest(
 
     /** Builds the tombstone, or returns null if no events are affected. May block. */
     public interface Maker {
-        @Nullable NewTombstone make(
+        @Nullable NewTombstone createTombstone(
                 EventReader reader, int partitionId, long watermark, String user)
                 throws IOException;
     }
@@ -52,7 +52,7 @@ public record EventDeletionRequest(
     /** Stores the request's tombstone, with any steps before and after it. May block. */
     interface Deletion {
         /** Returns the tombstone that the reply describes, or null if no events are affected. */
-        @Nullable Stored store(String user) throws IOException;
+        @Nullable Stored appendTombstone(String user) throws IOException;
     }
 
     /** A committed tombstone. Its range is empty if it only ends the stream generation. */
@@ -62,7 +62,7 @@ public record EventDeletionRequest(
             EventId id,
             int partitionId,
             long partitionSequence) {
-        public long events() {
+        public long eventCount() {
             return lastVersion - firstVersion + 1;
         }
 
@@ -76,14 +76,14 @@ public record EventDeletionRequest(
     }
 
     /** Returns the append request. {@code reply} receives null if no events were affected. */
-    public Request request(
+    public Request toRequest(
             CommandDispatcher client,
             Maker factory,
             BiConsumer<@Nullable Stored, RespWriter> reply) {
-        return request(client, user -> store(client.node(), user, factory), reply);
+        return toRequest(client, user -> appendTombstone(client.node(), user, factory), reply);
     }
 
-    Request request(
+    Request toRequest(
             CommandDispatcher client,
             Deletion deletion,
             BiConsumer<@Nullable Stored, RespWriter> reply) {
@@ -94,7 +94,7 @@ public record EventDeletionRequest(
     /** Rejects a user who may not append to the stream. A null user is unrestricted. */
     static void requireRight(@Nullable User limits, StreamId stream) {
         if (limits != null && !limits.mayAppendTo(stream)) {
-            throw new RefusedException(NO_RIGHT);
+            throw new CommandRejectedException(NO_RIGHT);
         }
     }
 
@@ -102,29 +102,32 @@ public record EventDeletionRequest(
             CommandDispatcher client,
             Deletion deletion,
             BiConsumer<@Nullable Stored, RespWriter> reply) {
-        requireRight(client.access().limits(), streamId);
+        requireRight(client.permissions().userIfRestricted(), streamId);
         if (StreamTrimOperation.isReserved(streamId, key)) {
             throw systemStreamError();
         }
-        String user = client.access().userName();
-        client.async()
+        String user = client.permissions().userName();
+        client.asyncCommand()
                 .beginBlocking(() -> {
                     try {
-                        Stored stored = deletion.store(user);
+                        Stored stored = deletion.appendTombstone(user);
                         if (stored != null) {
                             stored.awaitVisibleOnAllNodes(client.node());
                         }
                         if (stored != null && eventName.equals(Expiry.Trim.EVENT_NAME)) {
-                            client.commands().streamGroups().dropTrimmed(streamId, key);
+                            client.commands()
+                                    .streamGroups()
+                                    .dropTrimmedPendingEntries(streamId, key);
                         }
-                        return () -> reply.accept(stored, client.reply());
+                        return () -> reply.accept(stored, client.replyWriter());
                     } catch (IOException e) {
                         return () -> {
-                            throw e.getCause() instanceof RefusedException refused
-                                    ? refused
-                                    : new RefusedException(ReadExceptionMapper.of(e));
+                            throw e.getCause() instanceof CommandRejectedException rejected
+                                    ? rejected
+                                    : new CommandRejectedException(
+                                            ReadExceptionMapper.toFailure(e));
                         };
-                    } catch (RefusedException e) {
+                    } catch (CommandRejectedException e) {
                         return () -> {
                             throw e;
                         };
@@ -138,25 +141,26 @@ public record EventDeletionRequest(
     }
 
     /** Appends the tombstone without checking permissions; null if none is needed. Blocks. */
-    public @Nullable Stored store(Node node, String user, Maker factory) throws IOException {
+    public @Nullable Stored appendTombstone(Node node, String user, Maker factory)
+            throws IOException {
         int partitionId = node.partitioning().partitionOf(key);
         EventReader reader = node.reader();
         StreamTrimOperation.Outcome outcome =
-                StreamTrimOperation.append(
+                StreamTrimOperation.appendTombstone(
                         () -> {
                             // Catch up first, or the tombstone could miss events that other nodes
                             // acknowledged.
-                            long watermark = LatestEnd.of(node, key);
-                            if (trim().holdsDeadlines(reader, watermark)) {
+                            long watermark = LatestEnd.awaitWatermark(node, key);
+                            if (trim().hasDeadlineRecords(reader, watermark)) {
                                 throw systemStreamError();
                             }
                             boolean isRetry = id != null && find(id, reader) != null;
                             return isRetry
                                     ? null
-                                    : factory.make(reader, partitionId, watermark, user);
+                                    : factory.createTombstone(reader, partitionId, watermark, user);
                         },
                         (tombstone, checks) ->
-                                BlockingAppend.to(
+                                BlockingAppend.append(
                                         node,
                                         new Command.AppendMany(
                                                 tombstone.partitionKey(),
@@ -181,7 +185,7 @@ public record EventDeletionRequest(
                                 ? find(conflict.id(), reader)
                                 : null;
                 if (first == null) {
-                    throw new RefusedException(failure);
+                    throw new CommandRejectedException(failure);
                 }
                 yield first;
             }
@@ -190,7 +194,7 @@ public record EventDeletionRequest(
 
     /** Returns true if an earlier attempt has stored the tombstone under this key. Blocks. */
     boolean isRetry(Node node, PartitionKey under) throws IOException {
-        var _ = LatestEnd.of(node, under);
+        var _ = LatestEnd.awaitWatermark(node, under);
         return id != null && find(id, node.reader()) != null;
     }
 
@@ -209,7 +213,7 @@ public record EventDeletionRequest(
                             return false;
                         });
         if (exists && found[0] == null) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "IDCONFLICT event " + eventId + " already exists with other content");
         }
         return found[0];
@@ -217,7 +221,8 @@ public record EventDeletionRequest(
 
     /** Parses the event as a tombstone of this kind for this stream, or returns null. */
     private @Nullable Stored read(EventId eventId, EventView event) {
-        if (event.partitionKeyMostSignificantBits() != Tombstone.keyOf(0).mostSignificantBits()
+        if (event.partitionKeyMostSignificantBits()
+                        != Tombstone.partitionKeyOf(0).mostSignificantBits()
                 || !eventName.equals(new String(event.storedName(), StandardCharsets.UTF_8))) {
             return null;
         }
@@ -237,27 +242,27 @@ public record EventDeletionRequest(
     }
 
     void write(@Nullable Stored stored, boolean erasesDeadline, RespWriter out) {
-        long events = stored == null ? 0 : stored.events();
-        out.mapHeader((events == 0 ? 2 : 7) + (erasesDeadline ? 1 : 0));
-        out.bulk("stream_id");
-        out.bulk(streamId.utf8());
-        out.bulk("events");
-        out.integer(events);
+        long events = stored == null ? 0 : stored.eventCount();
+        out.writeMapHeader((events == 0 ? 2 : 7) + (erasesDeadline ? 1 : 0));
+        out.writeBulkString("stream_id");
+        out.writeBulkString(streamId.utf8());
+        out.writeBulkString("events");
+        out.writeInteger(events);
         if (stored != null && events > 0) {
-            out.bulk("first_version");
-            out.integer(stored.firstVersion);
-            out.bulk("last_version");
-            out.integer(stored.lastVersion);
-            out.bulk("event_id");
-            out.bulk(stored.id.toString());
-            out.bulk("partition_id");
-            out.integer(stored.partitionId);
-            out.bulk("partition_sequence");
-            out.integer(stored.partitionSequence);
+            out.writeBulkString("first_version");
+            out.writeInteger(stored.firstVersion);
+            out.writeBulkString("last_version");
+            out.writeInteger(stored.lastVersion);
+            out.writeBulkString("event_id");
+            out.writeBulkString(stored.id.toString());
+            out.writeBulkString("partition_id");
+            out.writeInteger(stored.partitionId);
+            out.writeBulkString("partition_sequence");
+            out.writeInteger(stored.partitionSequence);
         }
         if (erasesDeadline) {
-            out.bulk("deadlines");
-            out.integer(1);
+            out.writeBulkString("deadlines");
+            out.writeInteger(1);
         }
     }
 }

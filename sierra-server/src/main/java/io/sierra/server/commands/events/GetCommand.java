@@ -38,13 +38,13 @@ final class GetCommand implements ServerCommand {
         }
 
         @Override
-        public @Nullable EventReader cachedIn(Node node, long watermark) {
-            return node.reader().cached(eventId);
+        public @Nullable EventReader cacheReader(Node node, long watermark) {
+            return node.reader().cachedReader(eventId);
         }
 
         @Override
-        public void announce(int partitionId, BatchReadPrefetcher ahead) {
-            ahead.get(eventId);
+        public void registerPrefetch(int partitionId, BatchReadPrefetcher ahead) {
+            ahead.addEventLookup(eventId);
         }
 
         /** A client's event id need not name its partition, so an outage there must not matter. */
@@ -55,15 +55,16 @@ final class GetCommand implements ServerCommand {
         }
 
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             int[] foundIn = new int[1];
             EventVisitor writer =
                     event -> {
                         foundIn[0] = event.partitionId();
                         if (isJson) {
-                            out.bulk(EventJsonEncoder.ofThread().event(event, out));
+                            out.writeBulkString(
+                                    EventJsonEncoder.forCurrentThread().encodeEvent(event, out));
                         } else {
-                            EventReplies.event(event, out);
+                            EventReplies.writeEvent(event, out);
                         }
                         return false;
                     };
@@ -71,7 +72,7 @@ final class GetCommand implements ServerCommand {
                 context.requireCurrent(foundIn[0]);
             } else {
                 context.requireAllCurrent();
-                out.nullValue();
+                out.writeNull();
             }
         }
     }

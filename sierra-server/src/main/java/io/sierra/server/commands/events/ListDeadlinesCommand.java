@@ -44,10 +44,10 @@ final class ListDeadlinesCommand implements ServerCommand.NonTransactional {
             } else if (words.takeKeyword("COUNT")) {
                 count = words.takePositiveNumber();
             } else {
-                throw words.unexpected("PREFIX, AFTER, COUNT or end of input");
+                throw words.unexpectedArgumentError("PREFIX, AFTER, COUNT or end of input");
             }
         }
-        return new ListDeadlines(prefix, after, count, client.access().limits());
+        return new ListDeadlines(prefix, after, count, client.permissions().userIfRestricted());
     }
 
     /** Reads a page. The user's right to read a stream decides, not that to read its records. */
@@ -55,15 +55,15 @@ final class ListDeadlinesCommand implements ServerCommand.NonTransactional {
             implements ClientReadRequest.Listing {
 
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             KnownPartitionEndsCheck.requireAllOnline(context.node());
             Page page = new Page(this, context);
             PendingDeadline.forEachRecordStream(page.reader, page.ends, prefix, after, page::add);
-            out.mapHeader(2);
-            out.bulk("has_more");
-            out.bool(page.hasMore);
-            out.bulk("deadlines");
-            out.arrayHeader(page.found.size());
+            out.writeMapHeader(2);
+            out.writeBulkString("has_more");
+            out.writeBoolean(page.hasMore);
+            out.writeBulkString("deadlines");
+            out.writeArrayHeader(page.found.size());
             page.found.forEach(deadline -> write(deadline, out));
         }
     }
@@ -85,10 +85,10 @@ final class ListDeadlinesCommand implements ServerCommand.NonTransactional {
         }
 
         boolean add(ListedStream records) throws IOException {
-            ReadContext.requirePatience(++examined / STEP_STREAMS);
+            ReadContext.checkLongRunningRead(++examined / STEP_STREAMS);
             User limits = request.limits;
             PendingDeadline next =
-                    limits == null || limits.sees(Deadline.streamOf(records.streamId()))
+                    limits == null || limits.mayRead(Deadline.streamOf(records.streamId()))
                             ? PendingDeadline.find(reader, records, ends[records.partitionId()])
                             : null;
             if (next != null) {
@@ -108,22 +108,22 @@ final class ListDeadlinesCommand implements ServerCommand.NonTransactional {
     }
 
     private static void write(PendingDeadline pending, RespWriter out) {
-        out.mapHeader(8);
-        out.bulk("stream_id");
-        out.bulk(pending.streamId().utf8());
-        out.bulk("partition_key");
-        out.bulk(pending.partitionKey().toString());
-        out.bulk("stream_version");
-        out.integer(pending.streamVersion());
-        out.bulk("due");
-        out.integer(pending.dueMillis());
-        out.bulk("event_id");
-        out.bulk(pending.eventId().toString());
-        out.bulk("event_name");
-        out.bulk(pending.deadline().name());
-        out.bulk("metadata");
-        out.bulk(pending.deadline().metadata());
-        out.bulk("payload");
-        out.bulk(pending.deadline().payload());
+        out.writeMapHeader(8);
+        out.writeBulkString("stream_id");
+        out.writeBulkString(pending.streamId().utf8());
+        out.writeBulkString("partition_key");
+        out.writeBulkString(pending.partitionKey().toString());
+        out.writeBulkString("stream_version");
+        out.writeInteger(pending.streamVersion());
+        out.writeBulkString("due");
+        out.writeInteger(pending.dueMillis());
+        out.writeBulkString("event_id");
+        out.writeBulkString(pending.eventId().toString());
+        out.writeBulkString("event_name");
+        out.writeBulkString(pending.deadline().name());
+        out.writeBulkString("metadata");
+        out.writeBulkString(pending.deadline().metadata());
+        out.writeBulkString("payload");
+        out.writeBulkString(pending.deadline().payload());
     }
 }

@@ -35,17 +35,17 @@ final class PartitionScanCommand implements ServerCommand {
     record ScanPartition(PartitionSelector partition, ScanRequest scan)
             implements ClientReadRequest {
         @Override
-        public int partitionIn(Node node) {
+        public int partitionId(Node node) {
             return partition.idIn(node.partitioning());
         }
 
         @Override
-        public void announce(int partitionId, BatchReadPrefetcher ahead) {
-            ahead.scanPartition(partitionId, scan.start());
+        public void registerPrefetch(int partitionId, BatchReadPrefetcher ahead) {
+            ahead.addPartitionScan(partitionId, scan.start());
         }
 
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             scan.answer(context, EventView::partitionSequence, out, page -> fill(page, context));
         }
 
@@ -53,13 +53,13 @@ final class PartitionScanCommand implements ServerCommand {
         private long fill(ReplyPageWriter page, ReadContext context) throws IOException {
             long next = readSlice(scan.range(), page, context);
             while (next != ScanRange.NO_MORE
-                    && page.count() == 0
+                    && page.eventCount() == 0
                     && scan.count() > 0
                     && !scan.includesNext()) {
-                if (!ReadCancellation.hasOwnThread()) {
+                if (!ReadCancellation.isOnDedicatedThread()) {
                     throw new WouldBlockException();
                 }
-                ReadCancellation.beginNextSlice();
+                ReadCancellation.yieldToOtherReads();
                 next = readSlice(scan.range().from(next), page, context);
             }
             return next;

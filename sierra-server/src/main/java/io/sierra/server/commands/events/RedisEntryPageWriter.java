@@ -16,6 +16,6 @@ public final class RedisEntryPageWriter extends ReplyPageWriter {
 
     @Override
     protected void write(EventView event, RespWriter out) {
-        RedisEntryReplies.entry(event, out);
+        RedisEntryReplies.writeEntry(event, out);
     }
 }

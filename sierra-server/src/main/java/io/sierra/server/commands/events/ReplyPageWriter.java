@@ -87,20 +87,20 @@ public class ReplyPageWriter implements EventVisitor {
             if (count > 0) {
                 events.bytes().writeByte(',');
             }
-            out.frames(EventJsonEncoder.ofThread().event(event, out));
+            out.writeFrames(EventJsonEncoder.forCurrentThread().encodeEvent(event, out));
         } else if (previewBytes == ScanRequest.WHOLE) {
-            EventReplies.event(event, fields, out);
+            EventReplies.writeEvent(event, fields, out);
         } else {
-            EventReplies.preview(event, previewBytes, out);
+            EventReplies.writePreview(event, previewBytes, out);
         }
     }
 
-    public final int count() {
+    public final int eventCount() {
         return count;
     }
 
     /** Returns true if an event was omitted because the page is full. */
-    public final boolean isCut() {
+    public final boolean isTruncated() {
         return firstOmitted != ScanRange.NO_MORE;
     }
 
@@ -113,7 +113,9 @@ public class ReplyPageWriter implements EventVisitor {
         return (long) FIXED_PARTS_BYTES
                 + event.streamIdLengthBytes()
                 + event.nameLengthBytes()
-                + (fields.isJson() ? EventJsonEncoder.ofThread().escapeBytes(event) : 0)
+                + (fields.isJson()
+                        ? EventJsonEncoder.forCurrentThread().escapeOverheadBytes(event)
+                        : 0)
                 + Math.min(event.metadataLengthBytes(), maxMetadataBytes)
                 + Math.min(event.payloadLengthBytes(), maxPayloadBytes);
     }

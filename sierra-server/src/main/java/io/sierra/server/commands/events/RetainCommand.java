@@ -7,9 +7,9 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
 import io.sierra.server.info.ClockJumpWarning;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.retention.PolicyPreview;
 import io.sierra.server.retention.PolicyVisibility;
 import io.sierra.server.retention.RetentionException;
@@ -50,7 +50,7 @@ final class RetainCommand implements ServerCommand.NonTransactional {
             return confirmTime(words, client);
         }
         RetentionPolicy.requireValid(pattern);
-        User limits = client.access().limits();
+        User limits = client.permissions().userIfRestricted();
         RetentionPolicyAuthorizer.requireAppend(limits, pattern);
         boolean isForAll = words.takeKeyword("ALL");
         RetentionPolicy rule = words.takeKeyword("REMOVE") ? null : takePolicy(pattern, words);
@@ -69,22 +69,22 @@ final class RetainCommand implements ServerCommand.NonTransactional {
                         rule == null
                                 ? retention.previewRemove(pattern, visibility)
                                 : retention.previewSet(rule, visibility);
-                return () -> RetentionPolicyReplies.writePreview(preview, client.reply());
+                return () -> RetentionPolicyReplies.writePreview(preview, client.replyWriter());
             };
         }
         if (rule != null && pattern.equals(RetentionPolicy.EVERYTHING) && !isForAll) {
             return retention -> {
                 throw ArgumentCursor.invalidArgument(
                         "pattern * matches all streams, and %s: to confirm, add ALL after the pattern"
-                                .formatted(retention.lossBy(rule, visibility)));
+                                .formatted(retention.describeDeletionsBy(rule, visibility)));
             };
         }
-        String user = client.access().userName();
+        String user = client.permissions().userName();
         return retention -> {
             if (rule == null) {
-                retention.remove(pattern, user);
+                retention.removePolicy(pattern, user);
             } else {
-                retention.set(rule, user);
+                retention.setPolicy(rule, user);
             }
             return client::replyOk;
         };
@@ -103,7 +103,8 @@ final class RetainCommand implements ServerCommand.NonTransactional {
         boolean wasWrong = words.takeKeyword("CORRECTED");
         words.requireEnd();
         // Confirming the time resumes the DAYS policies of all streams.
-        RetentionPolicyAuthorizer.requireTrim(client.access().limits(), RetentionPolicy.EVERYTHING);
+        RetentionPolicyAuthorizer.requireTrim(
+                client.permissions().userIfRestricted(), RetentionPolicy.EVERYTHING);
         return retention -> {
             retention.confirmTime(millis, wasWrong);
             return client::replyOk;
@@ -119,42 +120,43 @@ final class RetainCommand implements ServerCommand.NonTransactional {
                         keep.hasCount() ? words.takeNumber("number after " + keep) : 0);
             }
         }
-        throw words.unexpected(KINDS);
+        throw words.unexpectedArgumentError(KINDS);
     }
 
     private static void begin(BlockingOperation work, CommandDispatcher client) {
         RetentionManager retention = client.commands().retention();
-        client.async()
+        client.asyncCommand()
                 .beginBlocking(() -> {
                     try {
                         return work.run(retention);
                     } catch (IOException e) {
-                        return rejection(ErrorReplies.of(ReadExceptionMapper.of(e)));
+                        return rejection(ErrorReplies.of(ReadExceptionMapper.toFailure(e)));
                     } catch (RetentionException e) {
-                        return rejection(e.reply());
-                    } catch (RefusedException e) {
-                        return rejection(e.text());
+                        return rejection(e.errorReply());
+                    } catch (CommandRejectedException e) {
+                        return rejection(e.errorReply());
                     }
                 });
     }
 
     private static Runnable rejection(String text) {
         return () -> {
-            throw new RefusedException(text);
+            throw new CommandRejectedException(text);
         };
     }
 
     private static BlockingOperation list(CommandDispatcher client) {
-        PolicyVisibility visibility = new PolicyVisibility(client.access().limits());
+        PolicyVisibility visibility = new PolicyVisibility(client.permissions().userIfRestricted());
         Node node = client.node();
         return retention -> {
-            List<RetentionPolicyReport> reports = retention.list(visibility);
+            List<RetentionPolicyReport> reports = retention.listPolicies(visibility);
             boolean hasDays =
                     reports.stream()
                             .anyMatch(report -> report.rule().keep() == RetentionPolicy.Keep.DAYS);
-            String warning = hasDays ? ClockJumpWarning.ofAll(node) : null;
+            String warning = hasDays ? ClockJumpWarning.formatAll(node) : null;
             return () ->
-                    RetentionPolicyReplies.writeList(reports, visibility, warning, client.reply());
+                    RetentionPolicyReplies.writeList(
+                            reports, visibility, warning, client.replyWriter());
         };
     }
 }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.erase.SnapshotStreamNaming;
 import org.jspecify.annotations.Nullable;
 
@@ -25,11 +25,11 @@ final class RetentionPolicyAuthorizer {
         }
         boolean isAllowed =
                 pattern.endsWith("*")
-                        ? user.mayAppendToAllWith(
+                        ? user.mayAppendToAllWithPrefix(
                                 pattern.substring(0, pattern.length() - 1).getBytes(UTF_8))
                         : user.mayAppendTo(StreamId.of(pattern));
         if (!isAllowed) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "%1$s: ERETAIN needs permission to append to every stream that matches %2$s (ACL rule ~%2$s)"
                             .formatted(EventDeletionRequest.NO_RIGHT, pattern));
         }
@@ -42,15 +42,17 @@ final class RetentionPolicyAuthorizer {
         }
         requireAppend(user, pattern);
         if (!user.mayRun(TRIM_COMMAND)) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     ("NOPERM User %s has no permissions to run the '%s' command, which this change"
                                     + " needs because it can delete events")
                             .formatted(user.name(), TRIM_COMMAND));
         }
         StreamId snapshots =
-                pattern.endsWith("*") ? null : SnapshotStreamNaming.of(StreamId.of(pattern));
+                pattern.endsWith("*")
+                        ? null
+                        : SnapshotStreamNaming.snapshotStreamOf(StreamId.of(pattern));
         if (snapshots != null && !user.mayAppendTo(snapshots)) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "%s: the policy also applies to the snapshots in %s"
                             .formatted(EventDeletionRequest.NO_RIGHT, snapshots));
         }

@@ -23,53 +23,53 @@ final class RetentionPolicyReplies {
             PolicyVisibility visibility,
             @Nullable String clockWarning,
             RespWriter out) {
-        out.arrayHeader(reports.size());
+        out.writeArrayHeader(reports.size());
         for (RetentionPolicyReport report : reports) {
             RetentionPolicy policy = report.rule();
-            out.mapHeader(POLICY_FIELDS);
-            out.bulk("pattern");
-            out.bulk(policy.pattern().getBytes(UTF_8));
-            out.bulk("keep");
-            out.bulk(policy.keep().text());
-            out.bulk("count");
+            out.writeMapHeader(POLICY_FIELDS);
+            out.writeBulkString("pattern");
+            out.writeBulkString(policy.pattern().getBytes(UTF_8));
+            out.writeBulkString("keep");
+            out.writeBulkString(policy.keep().text());
+            out.writeBulkString("count");
             integerOrNull(policy.keep().hasCount(), policy.count(), out);
-            out.bulk("gone");
-            integerOrNull(visibility.seesAllOf(policy.pattern()), report.gone(), out);
-            out.bulk("oldest");
-            report.oldestMillis().ifPresentOrElse(out::integer, out::nullValue);
-            out.bulk("warning");
+            out.writeBulkString("gone");
+            integerOrNull(visibility.mayReadAllMatching(policy.pattern()), report.gone(), out);
+            out.writeBulkString("oldest");
+            report.oldestMillis().ifPresentOrElse(out::writeInteger, out::writeNull);
+            out.writeBulkString("warning");
             if (clockWarning != null && policy.keep() == RetentionPolicy.Keep.DAYS) {
-                out.bulk(clockWarning);
+                out.writeBulkString(clockWarning);
             } else {
-                out.nullValue();
+                out.writeNull();
             }
         }
     }
 
     private static void integerOrNull(boolean isPresent, long value, RespWriter out) {
         if (isPresent) {
-            out.integer(value);
+            out.writeInteger(value);
         } else {
-            out.nullValue();
+            out.writeNull();
         }
     }
 
     static void writePreview(PolicyPreview preview, RespWriter out) {
-        out.mapHeader(PREVIEW_FIELDS);
-        out.bulk("matched");
-        out.integer(preview.matched());
-        out.bulk("streams");
-        out.integer(preview.streams());
-        out.bulk("events");
-        out.integer(preview.events());
-        out.bulk("oldest");
-        preview.oldestMillis().ifPresentOrElse(out::integer, out::nullValue);
-        out.bulk("newest");
-        preview.newestMillis().ifPresentOrElse(out::integer, out::nullValue);
-        out.bulk("sample");
-        out.arrayHeader(preview.sample().size());
-        preview.sample().forEach(stream -> out.bulk(stream.utf8()));
-        out.bulk("complete");
-        out.bool(preview.isComplete());
+        out.writeMapHeader(PREVIEW_FIELDS);
+        out.writeBulkString("matched");
+        out.writeInteger(preview.matched());
+        out.writeBulkString("streams");
+        out.writeInteger(preview.streams());
+        out.writeBulkString("events");
+        out.writeInteger(preview.events());
+        out.writeBulkString("oldest");
+        preview.oldestMillis().ifPresentOrElse(out::writeInteger, out::writeNull);
+        out.writeBulkString("newest");
+        preview.newestMillis().ifPresentOrElse(out::writeInteger, out::writeNull);
+        out.writeBulkString("sample");
+        out.writeArrayHeader(preview.sample().size());
+        preview.sample().forEach(stream -> out.writeBulkString(stream.utf8()));
+        out.writeBulkString("complete");
+        out.writeBoolean(preview.isComplete());
     }
 }

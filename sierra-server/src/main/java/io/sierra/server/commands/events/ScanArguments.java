@@ -113,18 +113,18 @@ final class ScanArguments {
     private void takeOption() {
         if (words.takeKeyword("COUNT")) {
             long taken = words.takeNumber("number after COUNT");
-            ArgumentCursor.requireFirst(count == NOT_GIVEN, "count");
+            ArgumentCursor.requireNotDuplicate(count == NOT_GIVEN, "count");
             count = taken;
         } else if (words.takeKeyword("FIELDS")) {
-            fields = EventFormatOptionParser.take(words, fields);
+            fields = EventFormatOptionParser.takeFields(words, fields);
         } else if (words.takeKeyword("FORMAT")) {
             fields = EventFormatOptionParser.takeFormat(words, fields);
         } else if (ofStream && words.takeKeyword("PARTITION_KEY")) {
-            PartitionKey taken = words.takeOptionalKey();
-            ArgumentCursor.requireFirst(partitionKey == null, "partition key");
+            PartitionKey taken = words.takePartitionKeyOptionValue();
+            ArgumentCursor.requireNotDuplicate(partitionKey == null, "partition key");
             partitionKey = taken;
         } else if (ofStream && words.takeKeyword("CONSISTENT")) {
-            ArgumentCursor.requireFirst(!isConsistent, "CONSISTENT");
+            ArgumentCursor.requireNotDuplicate(!isConsistent, "CONSISTENT");
             isConsistent = true;
         } else if (words.takeKeyword("REV")) {
             if (start == OLDEST || end == NEWEST) {
@@ -134,28 +134,28 @@ final class ScanArguments {
             }
             isBackwards = true;
         } else if (words.takeKeyword("FROMTIME")) {
-            ArgumentCursor.requireFirst(fromMillis == NOT_GIVEN, "FROMTIME");
+            ArgumentCursor.requireNotDuplicate(fromMillis == NOT_GIVEN, "FROMTIME");
             fromMillis = words.takeTime("FROMTIME");
         } else if (words.takeKeyword("TOTIME")) {
-            ArgumentCursor.requireFirst(toMillis == NOT_GIVEN, "TOTIME");
+            ArgumentCursor.requireNotDuplicate(toMillis == NOT_GIVEN, "TOTIME");
             toMillis = words.takeTime("TOTIME");
         } else if (words.takeKeyword("NAMES")) {
-            ArgumentCursor.requireFirst(names.isEmpty(), "names");
+            ArgumentCursor.requireNotDuplicate(names.isEmpty(), "names");
             names = words.takeEventNames("NAMES");
         } else if (words.takeKeyword("CONTAINS")) {
-            ArgumentCursor.requireFirst(text.isEmpty(), "CONTAINS");
+            ArgumentCursor.requireNotDuplicate(text.isEmpty(), "CONTAINS");
             text = words.takeSearchedText();
         } else if (words.takeKeyword("PREVIEW")) {
             String expected = "number of bytes after PREVIEW";
             long taken = words.takeNumber(expected);
             if (taken > Integer.MAX_VALUE) {
-                throw words.unexpected(expected);
+                throw words.unexpectedArgumentError(expected);
             }
-            ArgumentCursor.requireFirst(previewBytes == ScanRequest.WHOLE, "preview");
+            ArgumentCursor.requireNotDuplicate(previewBytes == ScanRequest.WHOLE, "preview");
             previewBytes = (int) taken;
         } else if (ofStream || !filter.takeStreamPrefix()) {
             String ownOptions = ofStream ? "PARTITION_KEY, CONSISTENT, " : "STREAMPREFIX, ";
-            throw words.unexpected(ownOptions + OPTIONS);
+            throw words.unexpectedArgumentError(ownOptions + OPTIONS);
         }
     }
 }

@@ -32,7 +32,7 @@ final class ScanCommand implements ServerCommand {
         ScanArguments scan = new ScanArguments(words, "version", /* ofStream= */ true);
         return new ScanStream(
                 streamId,
-                words.keyOf(streamId, scan.partitionKey()),
+                words.resolvePartitionKey(streamId, scan.partitionKey()),
                 scan.scan(),
                 scan.isConsistent());
     }
@@ -41,7 +41,7 @@ final class ScanCommand implements ServerCommand {
             StreamId streamId, PartitionKey partitionKey, ScanRequest scan, boolean isConsistent)
             implements ClientReadRequest {
         @Override
-        public int partitionIn(Node node) {
+        public int partitionId(Node node) {
             return node.partitioning().partitionOf(partitionKey);
         }
 
@@ -61,17 +61,17 @@ final class ScanCommand implements ServerCommand {
         }
 
         @Override
-        public @Nullable EventReader cachedIn(Node node, long watermark) {
-            return node.reader().cached(streamId, partitionKey, watermark);
+        public @Nullable EventReader cacheReader(Node node, long watermark) {
+            return node.reader().cachedReader(streamId, partitionKey, watermark);
         }
 
         @Override
-        public void announce(int partitionId, BatchReadPrefetcher ahead) {
-            ahead.scanStream(streamId, partitionKey, scan.start());
+        public void registerPrefetch(int partitionId, BatchReadPrefetcher ahead) {
+            ahead.addStreamScan(streamId, partitionKey, scan.start());
         }
 
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             ScanRequest.PageReader pageReader =
                     isConsistent
                             ? new ConsistentPageReader(this, context)

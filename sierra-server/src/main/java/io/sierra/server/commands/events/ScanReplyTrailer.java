@@ -20,14 +20,14 @@ record ScanReplyTrailer(StreamVersionBounds versions, PartitionKey key) {
     private static final ReplyKey PARTITION_KEY = ReplyKey.of("partition_key");
 
     void write(RespWriter out) {
-        out.key(BEGINS);
-        out.integer(versions.generationStart());
-        out.key(FIRST_VERSION);
-        out.integerOrNull(versions.first());
-        out.key(LAST_VERSION);
-        out.integerOrNull(versions.last());
-        out.key(PARTITION_KEY);
-        out.uuid(key.mostSignificantBits(), key.leastSignificantBits());
+        out.writeKey(BEGINS);
+        out.writeInteger(versions.generationStart());
+        out.writeKey(FIRST_VERSION);
+        out.writeIntegerOrNull(versions.first());
+        out.writeKey(LAST_VERSION);
+        out.writeIntegerOrNull(versions.last());
+        out.writeKey(PARTITION_KEY);
+        out.writeUuid(key.mostSignificantBits(), key.leastSignificantBits());
     }
 
     /** Returns the fields as members of a JSON object, each after a comma. */

@@ -63,7 +63,7 @@ record ScanRequest(
             RespWriter out,
             PageReader pageReader)
             throws IOException {
-        RespBuffer events = context.newPageFrames();
+        RespBuffer events = context.newPageBuffer();
         try {
             ReplyPageWriter page =
                     new ReplyPageWriter(
@@ -83,7 +83,7 @@ record ScanRequest(
             if (fields.isJson()) {
                 writeJson(events, next, trailer, out);
             } else {
-                writeMap(events, page.count(), next, trailer, out);
+                writeMap(events, page.eventCount(), next, trailer, out);
             }
         } finally {
             events.release();
@@ -103,7 +103,7 @@ record ScanRequest(
         }
         ByteBufUtil.writeAscii(events.bytes(), "],\"has_more\":" + more + end + "}");
         out.reserve(events.bytes().readableBytes() + NEXT_BYTES);
-        out.bulk(events);
+        out.writeBulkString(events);
     }
 
     private void writeMap(
@@ -118,11 +118,11 @@ record ScanRequest(
         int laterBytes =
                 (includesNext ? NEXT_BYTES : 0)
                         + (trailer == null ? 0 : ScanReplyTrailer.MAX_BYTES);
-        EventReplies.pageHeader(next != ScanRange.NO_MORE, eventCount, laterFields, out);
+        EventReplies.writePageHeader(next != ScanRange.NO_MORE, eventCount, laterFields, out);
         out.reserve(events.bytes().readableBytes() + laterBytes);
-        out.frames(events);
+        out.writeFrames(events);
         if (includesNext) {
-            EventReplies.next(next, out);
+            EventReplies.writeNextPosition(next, out);
         }
         if (trailer != null) {
             trailer.write(out);

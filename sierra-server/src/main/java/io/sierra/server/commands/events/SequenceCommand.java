@@ -27,7 +27,7 @@ final class SequenceCommand implements ServerCommand {
 
     record PartitionSequence(PartitionSelector partition) implements ClientReadRequest {
         @Override
-        public int partitionIn(Node node) {
+        public int partitionId(Node node) {
             return partition.idIn(node.partitioning());
         }
 
@@ -37,19 +37,19 @@ final class SequenceCommand implements ServerCommand {
         }
 
         @Override
-        public boolean needsNoReader(Node node) {
-            return node.reader().cachedJumps(partitionIn(node)) != null;
+        public boolean needsOnlyWatermark(Node node) {
+            return node.reader().cachedJumps(partitionId(node)) != null;
         }
 
         @Override
-        public boolean isPage() {
+        public boolean mayHaveLargeReply() {
             return false;
         }
 
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
-            SequenceJumps jumps = context.reader().jumps(context.partitionId());
-            out.integerOrNull(jumps.skipBackward(context.watermark()) - 1);
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
+            SequenceJumps jumps = context.reader().sequenceJumps(context.partitionId());
+            out.writeIntegerOrNull(jumps.skipBackward(context.watermark()) - 1);
         }
     }
 }

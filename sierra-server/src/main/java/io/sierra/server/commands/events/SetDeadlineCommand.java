@@ -17,7 +17,7 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.text.DurationParser;
 import java.util.List;
@@ -50,7 +50,7 @@ final class SetDeadlineCommand implements ServerCommand {
         long millis;
         try {
             millis = cancels ? 0 : isRelative ? takeDuration(words) : takeTime(words);
-        } catch (RefusedException e) {
+        } catch (CommandRejectedException e) {
             throw isSwapped(words.request()) ? wrongOrder(words.request()) : e;
         }
 
@@ -69,8 +69,8 @@ final class SetDeadlineCommand implements ServerCommand {
         if (!cancels) {
             var _ = draft.takePositionalPayload(words);
         }
-        PartitionKey key = words.keyOf(stream, takeOptions(words, draft, cancels));
-        draft.refuseOptionAsPayload();
+        PartitionKey key = words.resolvePartitionKey(stream, takeOptions(words, draft, cancels));
+        draft.rejectOptionAsPayload();
 
         NewEvent event = draft.toEvent();
         long dataBytes = (long) event.payload().length + event.metadata().length;
@@ -93,7 +93,7 @@ final class SetDeadlineCommand implements ServerCommand {
                                         stream, event.expectedVersion(), /* eventsBefore= */ 0));
         Command.Write write = new Command.AppendMany(key, List.of(record), checks);
         return cancels
-                ? new Request.Append(write, (_, _, _, out) -> out.simple("OK"))
+                ? new Request.Append(write, (_, _, _, out) -> out.writeSimpleString("OK"))
                 : new Request.Append(
                         write, (_, appended, _, out) -> reply(appended, isRelative, millis, out));
     }
@@ -104,11 +104,11 @@ final class SetDeadlineCommand implements ServerCommand {
                 && (!TextExcerpt.of(request.bytes(1)).matches("(?is)([-+\\d]|PT?\\d).*")
                         || IntStream.range(2, Math.min(4, request.count()))
                                 .anyMatch(i ->
-                                        DurationParser.millisOf(TextExcerpt.of(request.bytes(i)))
+                                        DurationParser.parseMillis(TextExcerpt.of(request.bytes(i)))
                                                 >= 0));
     }
 
-    private static RefusedException wrongOrder(Arguments request) {
+    private static CommandRejectedException wrongOrder(Arguments request) {
         return ArgumentCursor.invalidArgument(
                 "the first argument must be a duration, a time or NEVER, but got '%s'; write ELATER +30m <stream_id> <event_name>"
                         .formatted(TextExcerpt.of(request.bytes(1))));
@@ -116,7 +116,7 @@ final class SetDeadlineCommand implements ServerCommand {
 
     private static long takeDuration(ArgumentCursor words) {
         String text = words.takeText("time, duration or NEVER");
-        long millis = DurationParser.millisOf(text);
+        long millis = DurationParser.parseMillis(text);
         if (millis < 0 || millis > MAX_AHEAD_MILLIS) {
             throw ArgumentCursor.invalidArgument(
                     "duration must be like +90s, +30m, +12h, +14d or PT30M, and at most ten years, but got '%s'"
@@ -128,7 +128,7 @@ final class SetDeadlineCommand implements ServerCommand {
     private static long takeTime(ArgumentCursor words) {
         byte[] word = words.peekWord();
         String text = word == null ? "" : TextExcerpt.of(word);
-        if (DurationParser.millisOf("+" + text) >= 0) {
+        if (DurationParser.parseMillis("+" + text) >= 0) {
             throw ArgumentCursor.invalidArgument(
                     "a duration starts with +, but got '%s'; write +%s".formatted(text, text));
         }
@@ -148,13 +148,13 @@ final class SetDeadlineCommand implements ServerCommand {
         while (!words.atEnd()) {
             boolean isData = words.isKeyword(EventArguments.PAYLOAD) || words.isKeyword("METADATA");
             if (words.takeKeyword(EventArguments.PARTITION_KEY)) {
-                ArgumentCursor.requireFirst(explicitKey == null, "partition key");
-                explicitKey = words.takeOptionalKey();
+                ArgumentCursor.requireNotDuplicate(explicitKey == null, "partition key");
+                explicitKey = words.takePartitionKeyOptionValue();
             } else if (words.isKeyword(EventArguments.TIMESTAMP)
                     || (cancels && isData)
                     || !draft.takeOption(words)) {
-                draft.refuseMisspelledOption(words);
-                throw words.unexpected(
+                draft.rejectMisspelledOption(words);
+                throw words.unexpectedArgumentError(
                         (cancels ? "" : "PAYLOAD, METADATA, ")
                                 + "EVENT_ID, PARTITION_KEY, EXPECTED_VERSION or end of input");
             }
@@ -164,12 +164,12 @@ final class SetDeadlineCommand implements ServerCommand {
 
     private static void reply(Appended appended, boolean isRelative, long millis, RespWriter out) {
         AppendedEvent record = appended.events().getFirst();
-        out.mapHeader(3);
-        out.bulk("stream_id");
-        out.bulk(Deadline.streamOf(record.streamId()).utf8());
-        out.bulk("event_id");
-        out.bulk(Deadline.pairedId(record.id()).toString());
-        out.bulk("due");
-        out.integer(isRelative ? record.timestampMillis() + millis : millis);
+        out.writeMapHeader(3);
+        out.writeBulkString("stream_id");
+        out.writeBulkString(Deadline.streamOf(record.streamId()).utf8());
+        out.writeBulkString("event_id");
+        out.writeBulkString(Deadline.pairedId(record.id()).toString());
+        out.writeBulkString("due");
+        out.writeInteger(isRelative ? record.timestampMillis() + millis : millis);
     }
 }

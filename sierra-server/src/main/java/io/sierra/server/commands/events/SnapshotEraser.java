@@ -7,7 +7,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.LatestEnd;
 import io.sierra.server.commands.events.EventDeletionRequest.Stored;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.erase.SnapshotStreamNaming;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.meta.HistoryIdFile;
@@ -31,7 +31,7 @@ record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasu
 
     /** Erases the snapshots under both keys, or throws before it has erased any. */
     void eraseBeforeStream(long watermark) throws IOException {
-        StreamId snapshots = erasure.snapshots(node.reader(), watermark);
+        StreamId snapshots = erasure.affectedSnapshotStream(node.reader(), watermark);
         if (snapshots == null) {
             return;
         }
@@ -39,8 +39,8 @@ record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasu
         List<ScanRange> underOwnKey =
                 ownKey.equals(erasure.key()) || isDefaultKeyUsedByAnotherStream()
                         ? List.of()
-                        : finder(snapshots, ownKey, LatestEnd.of(node, ownKey))
-                                .rangesNamedSnapshot();
+                        : finder(snapshots, ownKey, LatestEnd.awaitWatermark(node, ownKey))
+                                .snapshotVersionRanges();
         if (!underOwnKey.isEmpty()
                 || finder(snapshots, erasure.key(), watermark).hasReadableEvent()) {
             requirePermission(snapshots);
@@ -49,7 +49,7 @@ record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasu
         for (ScanRange versions : underOwnKey) {
             EraseTombstoneFactory factory =
                     factory(snapshots, ownKey, versions.first(), versions.last());
-            awaitVisible(factory.request().store(node, user, factory));
+            awaitVisible(factory.request().appendTombstone(node, user, factory));
         }
         eraseUpTo(snapshots, watermark);
     }
@@ -60,7 +60,7 @@ record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasu
      */
     void eraseAfterStream(Stored tombstone) throws IOException {
         long end = tombstone.partitionSequence();
-        StreamId snapshots = erasure.snapshots(node.reader(), end);
+        StreamId snapshots = erasure.affectedSnapshotStream(node.reader(), end);
         if (snapshots != null && finder(snapshots, erasure.key(), end).hasReadableEvent()) {
             requirePermission(snapshots);
             requireDispensable(node.reader().watermark(tombstone.partitionId()), erasure.key());
@@ -73,13 +73,17 @@ record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasu
         StreamId stream = erasure.streamId();
         PartitionKey defaultKey = node.keyRule().keyOf(stream);
         return !defaultKey.equals(erasure.key())
-                && node.reader().streamVersion(stream, defaultKey, LatestEnd.of(node, defaultKey))
+                && node.reader()
+                                .streamVersion(
+                                        stream,
+                                        defaultKey,
+                                        LatestEnd.awaitWatermark(node, defaultKey))
                         >= 0;
     }
 
     private void requirePermission(StreamId snapshots) {
         if (limits != null && !limits.mayAppendTo(snapshots)) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "NOPERM the stream has snapshots, so this command needs permission to append to"
                             + " the stream "
                             + snapshots);
@@ -88,7 +92,7 @@ record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasu
 
     private void requireDispensable(long watermark, PartitionKey snapshotKey) throws IOException {
         try {
-            erasure.requireSnapshotsDispensable(node.reader(), watermark, snapshotKey);
+            erasure.requireSnapshotsErasable(node.reader(), watermark, snapshotKey);
         } catch (IllegalArgumentException e) {
             throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
         }
@@ -99,20 +103,21 @@ record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasu
         EraseTombstoneFactory factory = factory(snapshots, erasure.key(), 0, Long.MAX_VALUE);
         EventDeletionRequest.Maker upToEnd =
                 (reader, partitionId, _, _) -> {
-                    NewTombstone tombstone = factory.make(reader, partitionId, end, user);
+                    NewTombstone tombstone =
+                            factory.createTombstone(reader, partitionId, end, user);
                     return tombstone == null && mayHaveLostSnapshots()
                             ? factory.forLostEvents(node, partitionId, end, user)
                             : tombstone;
                 };
-        awaitVisible(factory.request().store(node, user, upToEnd));
+        awaitVisible(factory.request().appendTombstone(node, user, upToEnd));
     }
 
     /** Returns true if a backup may have snapshots that this node has never seen or has lost. */
     private boolean mayHaveLostSnapshots() throws IOException {
         Path directory = node.storeStatus().dataDirectory();
-        return SnapshotStreamNaming.baseOf(erasure.streamId()) == null
-                && (HistoryIdFile.HISTORY.of(directory).isPresent()
-                        || HistoryIdFile.LOSS.of(directory).isPresent());
+        return SnapshotStreamNaming.baseStreamOf(erasure.streamId()) == null
+                && (HistoryIdFile.HISTORY.read(directory).isPresent()
+                        || HistoryIdFile.LOSS.read(directory).isPresent());
     }
 
     private void awaitVisible(@Nullable Stored tombstone) {

@@ -21,10 +21,10 @@ final class StreamBoundsCommand implements ServerCommand {
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
         StreamId streamId = words.takeStreamId("stream id");
-        PartitionKey key = words.takeKeyOf(streamId);
+        PartitionKey key = words.takePartitionKeyOrDefault(streamId);
         boolean withTrimmed = words.takeKeyword("WITH");
         if (withTrimmed && !words.takeKeyword("TRIMMED")) {
-            throw words.unexpected("TRIMMED");
+            throw words.unexpectedArgumentError("TRIMMED");
         }
         words.requireEnd();
         return new GenerationRead(streamId, key, withTrimmed);
@@ -34,28 +34,28 @@ final class StreamBoundsCommand implements ServerCommand {
             implements StreamVersionRead {
 
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             EventReader reader = context.reader();
             StreamVersionBounds versions =
                     StreamVersionBounds.read(
                             context, streamId, partitionKey, /* hasSeenVersionZero= */ false);
             long trimmedMillis =
                     withTrimmed && versions.hasExpiredEvents()
-                            ? reader.trimHistory(streamId, partitionKey, context.watermark())
+                            ? reader.latestTrimMetadata(streamId, partitionKey, context.watermark())
                                     .latestMillis()
                             : TrimTombstoneMetadata.UNKNOWN;
-            out.mapHeader(withTrimmed ? 5 : 4);
-            out.bulk("begins");
-            out.integer(versions.generationStart());
-            out.bulk("first_version");
-            out.integerOrNull(versions.first());
-            out.bulk("last_version");
-            out.integerOrNull(versions.last());
-            out.bulk("can_expire");
-            out.bool(context.node().features().contains(FormatFeatures.EXPIRED));
+            out.writeMapHeader(withTrimmed ? 5 : 4);
+            out.writeBulkString("begins");
+            out.writeInteger(versions.generationStart());
+            out.writeBulkString("first_version");
+            out.writeIntegerOrNull(versions.first());
+            out.writeBulkString("last_version");
+            out.writeIntegerOrNull(versions.last());
+            out.writeBulkString("can_expire");
+            out.writeBoolean(context.node().features().contains(FormatFeatures.EXPIRED));
             if (withTrimmed) {
-                out.bulk("latest_trimmed_time");
-                out.integerOrNull(trimmedMillis);
+                out.writeBulkString("latest_trimmed_time");
+                out.writeIntegerOrNull(trimmedMillis);
             }
         }
     }

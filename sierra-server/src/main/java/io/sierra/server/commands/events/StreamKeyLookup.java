@@ -4,7 +4,7 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.erase.Tombstone;
@@ -35,12 +35,12 @@ final class StreamKeyLookup {
     /**
      * Returns a lookup that sees every event that any node has acknowledged before this call.
      *
-     * @throws RefusedException if a partition has no quorum
+     * @throws CommandRejectedException if a partition has no quorum
      */
     static StreamKeyLookup current(Node node) throws IOException {
         Failure failure = node.readBarrier(node.partitionIds()).join();
         if (failure != null) {
-            throw new RefusedException(failure);
+            throw new CommandRejectedException(failure);
         }
         KnownPartitionEndsCheck.requireAllOnline(node);
         return new StreamKeyLookup(node);
@@ -74,8 +74,8 @@ final class StreamKeyLookup {
         EventReader reader = node.reader();
         long watermark = reader.watermark(partitionId);
         // The trim history belongs to the id and the partition, so any of its keys finds it.
-        PartitionKey key = Tombstone.keyOf(partitionId);
-        long number = reader.trimHistory(stream, key, watermark).previousNumber();
+        PartitionKey key = Tombstone.partitionKeyOf(partitionId);
+        long number = reader.latestTrimMetadata(stream, key, watermark).previousNumber();
         if (number < 0) {
             return Optional.empty();
         }
@@ -96,7 +96,7 @@ final class StreamKeyLookup {
         }
         return payloads.isEmpty() || isErasedSince(payloads)
                 ? Optional.empty()
-                : Optional.of(Tombstone.keyIn(payloads.getFirst()));
+                : Optional.of(Tombstone.parsePartitionKey(payloads.getFirst()));
     }
 
     /** Returns true if an erasure covers the trim with which a stream's tombstones begin. */
@@ -105,7 +105,7 @@ final class StreamKeyLookup {
         for (byte[] payload : payloads) {
             Tombstone tombstone = parse(payload);
             if (tombstone.expiry() == null
-                    && TombstonePayload.fromVersionIn(payload) == 0
+                    && TombstonePayload.parseFromVersion(payload) == 0
                     && tombstone.lastVersion() >= lastTrimmed) {
                 return true;
             }

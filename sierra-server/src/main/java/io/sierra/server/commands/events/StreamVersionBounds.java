@@ -29,7 +29,8 @@ record StreamVersionBounds(long generationStart, long first, long last) {
             return new StreamVersionBounds(0, -1, -1);
         }
         long first = hasSeenVersionZero ? 0 : reader.firstVersion(streamId, key, watermark);
-        long generationStart = first == 0 ? 0 : reader.generationStart(streamId, key, watermark);
+        long generationStart =
+                first == 0 ? 0 : reader.generationStartVersion(streamId, key, watermark);
         return new StreamVersionBounds(generationStart, first, Math.max(last, generationStart - 1));
     }
 

@@ -21,7 +21,7 @@ interface StreamVersionRead extends ClientReadRequest {
     }
 
     @Override
-    default int partitionIn(Node node) {
+    default int partitionId(Node node) {
         return node.partitioning().partitionOf(partitionKey());
     }
 
@@ -31,7 +31,7 @@ interface StreamVersionRead extends ClientReadRequest {
     }
 
     @Override
-    default boolean isPage() {
+    default boolean mayHaveLargeReply() {
         return false;
     }
 
@@ -41,7 +41,7 @@ interface StreamVersionRead extends ClientReadRequest {
     }
 
     @Override
-    default @Nullable EventReader cachedIn(Node node, long watermark) {
-        return node.reader().cached(streamId(), partitionKey(), watermark);
+    default @Nullable EventReader cacheReader(Node node, long watermark) {
+        return node.reader().cachedReader(streamId(), partitionKey(), watermark);
     }
 }

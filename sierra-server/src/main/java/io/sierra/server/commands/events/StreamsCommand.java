@@ -45,10 +45,10 @@ final class StreamsCommand implements ServerCommand.NonTransactional {
                     words.skip();
                 }
                 if (words.position() == before) {
-                    throw words.unexpected("VERSION or TIME after WITH");
+                    throw words.unexpectedArgumentError("VERSION or TIME after WITH");
                 }
             } else {
-                throw words.unexpected("PREFIX, AFTER, COUNT, WITH or end of input");
+                throw words.unexpectedArgumentError("PREFIX, AFTER, COUNT, WITH or end of input");
             }
         }
         return new ListStreams(prefix, after, count, withVersion, withTime, withEvents);
@@ -71,13 +71,13 @@ final class StreamsCommand implements ServerCommand.NonTransactional {
             boolean withEvents)
             implements ClientReadRequest.Listing {
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             StreamNameRange range =
                     new StreamNameRange(
                             prefix.getBytes(StandardCharsets.UTF_8),
                             after.getBytes(StandardCharsets.UTF_8));
-            StreamListingReplies.page(
-                    VisibleStreamLister.page(range, count, context),
+            StreamListingReplies.writePage(
+                    VisibleStreamLister.listPage(range, count, context),
                     withVersion,
                     withTime,
                     withEvents,

@@ -26,34 +26,34 @@ import org.jspecify.annotations.Nullable;
 public final class TrimCommand implements ServerCommand.NonTransactional {
     /** What a trim removes, once its partition key is known. */
     private interface Extent {
-        Maker of(EventDeletionRequest trim);
+        Maker tombstoneFactoryFor(EventDeletionRequest trim);
     }
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
         StreamId streamId = words.takeStreamId("stream id");
-        Extent extent = takeExtent(words, client.access().account());
+        Extent extent = takeExtent(words, client.permissions().account());
         DeletionOptions options = DeletionOptions.take(words, /* allowsForce= */ true);
         EventDeletionRequest requested =
-                requestOf(streamId, words.keyOf(streamId, options.key()), options);
+                requestOf(streamId, words.resolvePartitionKey(streamId, options.key()), options);
         TrimKeyResolver keys = new TrimKeyResolver(client.node(), streamId);
-        User limits = client.access().limits();
+        User limits = client.permissions().userIfRestricted();
         EventDeletionRequest.Deletion deletion =
                 user -> {
                     EventDeletionRequest trim =
                             options.key() == null
                                     ? requestOf(streamId, keys.resolve(), options)
                                     : requested;
-                    Maker maker = extent.of(trim);
+                    Maker maker = extent.tombstoneFactoryFor(trim);
                     if (!options.isForced() && TrimGroupGuard.protects(streamId)) {
                         maker = new TrimGroupGuard(client, limits, trim).guard(maker);
                     }
                     if (options.key() == null) {
                         maker = keys.guard(trim.key(), maker);
                     }
-                    return trim.store(client.node(), user, maker);
+                    return trim.appendTombstone(client.node(), user, maker);
                 };
-        return requested.request(client, deletion, requested::write);
+        return requested.toRequest(client, deletion, requested::write);
     }
 
     private static EventDeletionRequest requestOf(
@@ -73,14 +73,14 @@ public final class TrimCommand implements ServerCommand.NonTransactional {
         if (words.takeKeyword("ALL")) {
             return trim -> new TrimAll(trim, account);
         }
-        throw words.unexpected("KEEP, BEFORE or ALL");
+        throw words.unexpectedArgumentError("KEEP, BEFORE or ALL");
     }
 
     /** Returns the bound for BEFORE, which rejects a version beyond the stream's end. */
     private static TrimTombstoneFactory.End before(long version) {
         return (reader, order, watermark) -> {
             try {
-                order.trim().requireWithinStream(version, reader, watermark);
+                order.trim().requireVersionInRange(version, reader, watermark);
             } catch (IllegalArgumentException e) {
                 throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
             }
@@ -101,8 +101,8 @@ public final class TrimCommand implements ServerCommand.NonTransactional {
         }
 
         @Override
-        public long find(EventReader reader, EventDeletionRequest order, long watermark)
-                throws IOException {
+        public long findFirstVersionToKeep(
+                EventReader reader, EventDeletionRequest order, long watermark) throws IOException {
             if (firstKept == null) {
                 firstKept =
                         reader.streamVersion(order.streamId(), order.key(), watermark) + 1 - events;
@@ -113,12 +113,12 @@ public final class TrimCommand implements ServerCommand.NonTransactional {
 
     private record TrimAll(EventDeletionRequest order, @Nullable Account account) implements Maker {
         @Override
-        public @Nullable NewTombstone make(
+        public @Nullable NewTombstone createTombstone(
                 EventReader reader, int partitionId, long watermark, String user)
                 throws IOException {
             NewTombstone tombstone;
             try {
-                tombstone = order.trim().all(reader, partitionId, watermark, user);
+                tombstone = order.trim().createTrimAll(reader, partitionId, watermark, user);
             } catch (IllegalArgumentException e) {
                 throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
             }
@@ -127,7 +127,7 @@ public final class TrimCommand implements ServerCommand.NonTransactional {
                     && Deadline.isAllowedOn(stream)
                     && new StreamTrimOperation(
                                     Deadline.recordStreamOf(stream), order.key(), /* id= */ null)
-                            .holdsDeadlines(reader, watermark)) {
+                            .hasDeadlineRecords(reader, watermark)) {
                 // The stream has no generation to end, so an erasure removes its deadline.
                 EventDeletionRequest erasure =
                         new EventDeletionRequest(
@@ -138,8 +138,9 @@ public final class TrimCommand implements ServerCommand.NonTransactional {
             if (tombstone != null && account != null) {
                 Tombstone parsed =
                         Tombstone.parse(partitionId, 0, 0, 0, tombstone.event().payload());
-                for (Tombstone ofStream : Objects.requireNonNull(parsed).byStream()) {
-                    EventDeletionRequest.requireRight(account.limits(), ofStream.streamId());
+                for (Tombstone ofStream : Objects.requireNonNull(parsed).splitByStream()) {
+                    EventDeletionRequest.requireRight(
+                            account.userIfRestricted(), ofStream.streamId());
                 }
             }
             return tombstone;

@@ -14,7 +14,7 @@ import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.read.NewTombstone;
 import java.io.IOException;
@@ -56,7 +56,7 @@ final class TrimGroupGuard {
 
     TrimGroupGuard(CommandDispatcher client, @Nullable User limits, EventDeletionRequest trim) {
         this.clock = client.commands().groups().clock();
-        this.groups = client.commands().groups().laggingGroups(trim.streamId(), trim.key());
+        this.groups = client.commands().groups().newLaggingGroupFinder(trim.streamId(), trim.key());
         this.streamGroups = client.commands().streamGroups();
         this.limits = limits;
         this.streamId = trim.streamId();
@@ -73,15 +73,17 @@ final class TrimGroupGuard {
     /** Returns a maker whose tombstones cover only events that no group needs. */
     EventDeletionRequest.Maker guard(EventDeletionRequest.Maker maker) {
         return (reader, partitionId, watermark, user) -> {
-            NewTombstone tombstone = maker.make(reader, partitionId, watermark, user);
-            while (tombstone != null && tombstone.events() > 0) {
+            NewTombstone tombstone = maker.createTombstone(reader, partitionId, watermark, user);
+            while (tombstone != null && tombstone.eventCount() > 0) {
                 List<Group> lagging = findLagging(tombstone.lastVersion());
                 if (lagging.isEmpty()) {
                     break;
                 }
                 pauseOrFail(lagging);
                 // A deletion must also cover the snapshots that were stored during the pause.
-                tombstone = maker.make(reader, partitionId, reader.watermark(partitionId), user);
+                tombstone =
+                        maker.createTombstone(
+                                reader, partitionId, reader.watermark(partitionId), user);
             }
             return tombstone;
         };
@@ -91,7 +93,7 @@ final class TrimGroupGuard {
         List<Group> lagging = new ArrayList<>();
         try {
             for (LaggingGroup group : groups.find(lastVersion)) {
-                boolean isVisible = mayRead(GroupManager.streamOf(group.name()));
+                boolean isVisible = mayRead(GroupManager.stateStreamOf(group.name()));
                 lagging.add(
                         new Group(
                                 group.name(),
@@ -99,44 +101,44 @@ final class TrimGroupGuard {
                                 group.checkpointDelay(),
                                 group.uncertainty()));
             }
-            for (String name : streamGroups.groupsNeeding(streamId, key, lastVersion)) {
+            for (String name : streamGroups.groupsWithUnackedEntries(streamId, key, lastVersion)) {
                 lagging.add(
                         new Group(name, mayRead(streamId), Duration.ZERO, /* uncertainty= */ null));
             }
-        } catch (GroupException | IOException | RefusedException e) {
-            throw new RefusedException(
-                    GroupCommandSupport.refusal(e).text()
+        } catch (GroupException | IOException | CommandRejectedException e) {
+            throw new CommandRejectedException(
+                    GroupCommandSupport.toCommandError(e).errorReply()
                             + "; ETRIM cannot check the consumer groups, add FORCE to trim anyway");
         }
         return lagging;
     }
 
     private boolean mayRead(StreamId stream) {
-        return limits == null || limits.sees(stream);
+        return limits == null || limits.mayRead(stream);
     }
 
     private void pauseOrFail(List<Group> lagging) {
         // All groups must catch up, so the first one whose time is over decides.
         Duration delay = Collections.min(lagging.stream().map(Group::checkpointDelay).toList());
         if (clock.nanoTime() - startNanos >= WAIT.plus(delay).toNanos()) {
-            throw refusal(lagging);
+            throw rejection(lagging);
         }
         clock.sleep(pause);
         pause = Collections.min(List.of(pause.multipliedBy(2), MAX_PAUSE));
     }
 
     /** Reports an uncertain group first, because a later attempt may fail for it again. */
-    private RefusedException refusal(List<Group> lagging) {
+    private CommandRejectedException rejection(List<Group> lagging) {
         for (Group group : lagging) {
             Uncertainty uncertainty = group.uncertainty();
             if (uncertainty != null) {
                 String name = group.isVisible() ? quote(group) : "that this user may not see";
-                return new RefusedException(
+                return new CommandRejectedException(
                         "UNACKED the consumer group %s may need the events that this trim would remove, because %s, or add FORCE to remove the events anyway"
                                 .formatted(name, explain(uncertainty)));
             }
         }
-        return new RefusedException(
+        return new CommandRejectedException(
                 "UNACKED consumer groups have yet to acknowledge events of stream %s that this trim would remove: %s. Try again later, delete unused groups, or add FORCE to remove the events anyway"
                         .formatted(streamId, describe(lagging)));
     }

@@ -6,7 +6,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.TrimArgumentValidator;
 import io.sierra.server.commands.ArgumentCursor;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.erase.SnapshotStreamNaming;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -20,7 +20,7 @@ record TrimKeyResolver(Node node, StreamId streamId) {
     /** Returns the default key. For snapshots, the key of their stream counts as a default too. */
     PartitionKey resolve() throws IOException {
         PartitionKey own = node.keyRule().keyOf(streamId);
-        StreamId base = SnapshotStreamNaming.baseOf(streamId);
+        StreamId base = SnapshotStreamNaming.baseStreamOf(streamId);
         PartitionKey ofBase = base == null ? own : node.keyRule().keyOf(base);
         if (ofBase.equals(own) || !hasExisted(ofBase, latestEnd(ofBase))) {
             return own;
@@ -38,7 +38,7 @@ record TrimKeyResolver(Node node, StreamId streamId) {
     EventDeletionRequest.Maker guard(PartitionKey key, EventDeletionRequest.Maker maker) {
         return (reader, partitionId, watermark, user) -> {
             requireNotElsewhere(key, watermark);
-            return maker.make(reader, partitionId, watermark, user);
+            return maker.createTombstone(reader, partitionId, watermark, user);
         };
     }
 
@@ -63,14 +63,14 @@ record TrimKeyResolver(Node node, StreamId streamId) {
         long watermark = latestEnd(key);
         EventReader reader = node.reader();
         return reader.streamVersion(streamId, key, watermark)
-                >= reader.generationStart(streamId, key, watermark);
+                >= reader.generationStartVersion(streamId, key, watermark);
     }
 
     private long latestEnd(PartitionKey key) {
         int partitionId = node.partitioning().partitionOf(key);
         Failure failure = node.awaitLatestEnd(partitionId);
         if (failure != null) {
-            throw new RefusedException(failure);
+            throw new CommandRejectedException(failure);
         }
         return node.reader().watermark(partitionId);
     }

@@ -14,14 +14,19 @@ public record TrimTombstoneFactory(EventDeletionRequest order, End end)
         implements EventDeletionRequest.Maker {
     /** Finds the first version to keep. May block. */
     public interface End {
-        long find(EventReader reader, EventDeletionRequest order, long watermark)
+        long findFirstVersionToKeep(EventReader reader, EventDeletionRequest order, long watermark)
                 throws IOException;
     }
 
     @Override
-    public @Nullable NewTombstone make(
+    public @Nullable NewTombstone createTombstone(
             EventReader reader, int partitionId, long watermark, String user) throws IOException {
         return order.trim()
-                .before(end.find(reader, order, watermark), reader, partitionId, watermark, user);
+                .createTrimBefore(
+                        end.findFirstVersionToKeep(reader, order, watermark),
+                        reader,
+                        partitionId,
+                        watermark,
+                        user);
     }
 }

@@ -23,7 +23,7 @@ final class UnerasedSnapshotCheck {
      * application has appended one without the stream's key. Blocks.
      */
     static boolean exist(Node node, StreamId stream) throws IOException {
-        StreamId snapshots = SnapshotStreamNaming.of(stream);
+        StreamId snapshots = SnapshotStreamNaming.snapshotStreamOf(stream);
         if (snapshots == null) {
             return false;
         }
@@ -33,7 +33,7 @@ final class UnerasedSnapshotCheck {
         }
         PartitionKey ownKey = node.keyRule().keyOf(snapshots);
         if (!ownKey.equals(defaultKey)
-                && !finder(node, snapshots, ownKey).rangesNamedSnapshot().isEmpty()) {
+                && !finder(node, snapshots, ownKey).snapshotVersionRanges().isEmpty()) {
             return true;
         }
         EventReader reader = node.reader();

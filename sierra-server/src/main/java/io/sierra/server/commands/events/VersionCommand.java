@@ -16,7 +16,7 @@ final class VersionCommand implements ServerCommand {
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
         StreamId streamId = words.takeStreamId("stream id");
-        PartitionKey key = words.takeKeyOf(streamId);
+        PartitionKey key = words.takePartitionKeyOrDefault(streamId);
         words.requireEnd();
         return new StreamVersion(streamId, key);
     }
@@ -25,13 +25,13 @@ final class VersionCommand implements ServerCommand {
             implements StreamVersionRead {
 
         @Override
-        public void announce(int partitionId, BatchReadPrefetcher ahead) {
-            ahead.streamVersion(streamId, partitionKey);
+        public void registerPrefetch(int partitionId, BatchReadPrefetcher ahead) {
+            ahead.addVersionLookup(streamId, partitionKey);
         }
 
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
-            out.integerOrNull(
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
+            out.writeIntegerOrNull(
                     context.reader()
                             .streamVersion(
                                     streamId, partitionKey, context.watermark(), context.hint()));

@@ -2,7 +2,7 @@ package io.sierra.server.commands.events;
 
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.server.connection.ReadContext;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.InternalStateStreams;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.server.state.VisibleStreamCounter;
@@ -28,15 +28,15 @@ public final class VisibleStreamLister {
     private VisibleStreamLister() {}
 
     /** Returns a page of streams, which is empty only if no more streams exist. */
-    public static StreamListPage page(StreamNameRange range, long count, ReadContext context)
+    public static StreamListPage listPage(StreamNameRange range, long count, ReadContext context)
             throws IOException {
         KnownPartitionEndsCheck.requireAllOnline(context.node());
         long[] ends = context.reader().watermarks(context.node().partitioning());
         int limit = (int) Math.min(count, MAX_LISTED);
         StreamListPage page = list(range, limit, ends, context);
         while (page.streams().isEmpty() && page.hasMore()) {
-            byte[] last = page.goesOnAfter().orElseThrow().utf8();
-            for (byte[] hidden : VisibleStreamCounter.hiddenWithin(range.prefix())) {
+            byte[] last = page.resumeAfter().orElseThrow().utf8();
+            for (byte[] hidden : VisibleStreamCounter.hiddenPrefixesUnder(range.prefix())) {
                 if (new StreamNameRange(hidden, last).hasPrefix(last)
                         && Arrays.compareUnsigned(last, afterAll(hidden)) < 0) {
                     last = afterAll(hidden);
@@ -50,7 +50,7 @@ public final class VisibleStreamLister {
     private static StreamListPage list(
             StreamNameRange range, int count, long[] ends, ReadContext context) throws IOException {
         StreamListPage page = context.reader().listStreams(range, count, ends);
-        return !VisibleStreamCounter.hiddenWithin(range.prefix()).isEmpty()
+        return !VisibleStreamCounter.hiddenPrefixesUnder(range.prefix()).isEmpty()
                 ? new StreamListPage(
                         page.streams().stream()
                                 .filter(listed ->
@@ -58,7 +58,7 @@ public final class VisibleStreamLister {
                                                 listed.streamId().utf8(),
                                                 listed.streamId().lengthBytes()))
                                 .toList(),
-                        page.goesOnAfter())
+                        page.resumeAfter())
                 : page;
     }
 
@@ -76,13 +76,15 @@ public final class VisibleStreamLister {
         KnownPartitionEndsCheck.requireAllOnline(context.node());
         long[] ends = context.reader().watermarks(context.node().partitioning());
         VisibleStreamCounter counts = new VisibleStreamCounter(utf8, context.reader(), ends);
-        if ((utf8.length > 0 || counts.subtracts()) && !ReadCancellation.hasOwnThread()) {
+        if ((utf8.length > 0 || counts.mustScanHiddenStreams())
+                && !ReadCancellation.isOnDedicatedThread()) {
             throw new WouldBlockException(); // may scan many streams, so use the slow read executor
         }
         try {
             return counts.count(by);
         } catch (CountTooExpensiveException e) {
-            throw new RefusedException("ERR " + e.getMessage() + "; narrow the search with PREFIX");
+            throw new CommandRejectedException(
+                    "ERR " + e.getMessage() + "; narrow the search with PREFIX");
         }
     }
 }

@@ -16,8 +16,8 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.LongPollReply;
 import io.sierra.server.connection.MemoryBudget;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.read.EventReader;
@@ -58,25 +58,28 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     AbstractFeedPoll(FeedArguments arguments, CommandDispatcher client) {
         super(
                 client.connection(),
-                client.frontEnd().metrics(),
-                Objects.requireNonNull(client.current()),
+                client.connectionServices().metrics(),
+                Objects.requireNonNull(client.currentCommand()),
                 arguments.mayBlock());
         this.arguments = arguments;
         this.node = client.node();
         this.subscriptions = client.subscriptions();
         this.clock = client.commands().groups().clock();
-        this.memory = client.frontEnd().memory();
+        this.memory = client.connectionServices().memory();
         this.state = ClientFeedState.of(client);
         this.session = state.cache();
-        this.required = new RequiredStreams(arguments.prefixes(), client.access().limits());
+        this.required =
+                new RequiredStreams(arguments.prefixes(), client.permissions().userIfRestricted());
         this.limit =
-                new PageLimit(arguments.count(), client.frontEnd().options().reads().pageBytes());
+                new PageLimit(
+                        arguments.count(),
+                        client.connectionServices().options().reads().pageBytes());
     }
 
     /**
-     * Like {@link #attempt}. Must call {@link #encode} before it returns {@code DONE}.
+     * Like {@link #tryRead}. Must call {@link #encode} before it returns {@code DONE}.
      *
-     * @throws RefusedException to reply with an error
+     * @throws CommandRejectedException to reply with an error
      */
     abstract Outcome read(NodeReader reader, boolean mayWait, Runnable resume) throws IOException;
 
@@ -84,12 +87,12 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     abstract void onFinished();
 
     @Override
-    public final Outcome attempt(NodeReader reader, boolean mayWait, Runnable resume)
+    public final Outcome tryRead(NodeReader reader, boolean mayWait, Runnable resume)
             throws IOException {
         try {
-            return read(reader.batching(), mayWait, resume);
-        } catch (RefusedException e) {
-            error = e.text();
+            return read(reader.withBatching(), mayWait, resume);
+        } catch (CommandRejectedException e) {
+            error = e.errorReply();
             return Outcome.DONE;
         }
     }
@@ -98,12 +101,12 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
      * Returns true if the poll must be retried, because merging a partition that is far behind
      * would break the order.
      *
-     * @throws RefusedException if the poll can wait no longer
+     * @throws CommandRejectedException if the poll can wait no longer
      */
     final boolean awaitsCatchUp(IntStream partitionIds, boolean mayWait) {
         NodeAvailability availability = node.availability();
         int[] behind =
-                availability.areAllCurrent()
+                availability.areAllCaughtUp()
                         ? new int[0]
                         : partitionIds.filter(availability::isCatchingUp).toArray();
         if (behind.length == 0) {
@@ -115,7 +118,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
             catchingUpSinceNanos = now;
         }
         if (!mayWait && now - catchingUpSinceNanos > CATCH_UP_NANOS) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "TRYAGAIN this node is catching up on partition "
                             + behind[0]
                             + "; try again, or use another node");
@@ -135,7 +138,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
                                 version(),
                                 node.partitioning().partitionCount()));
         if (arguments.isComplete()) {
-            merger.guardWith(new CompletenessGuard(reader, required, session));
+            merger.setCompletenessGuard(new CompletenessGuard(reader, required, session));
         }
         return merger;
     }
@@ -144,7 +147,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     final void encode(
             EventReader reader, EventFilter filter, FeedPage page, long[] ends, String token)
             throws IOException {
-        memory.awaitRoom();
+        memory.awaitCapacity();
         FeedPageEncoder encoder =
                 new FeedPageEncoder(
                         reader,
@@ -152,7 +155,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
                         arguments.fields(),
                         version(),
                         connection().allocator(),
-                        memory.longReplyBytes());
+                        memory.streamingThresholdBytes());
         result = encoder.encode(page, ends, token);
     }
 
@@ -181,7 +184,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     }
 
     @Override
-    public final long waitingBytes() {
+    public final long heldBytesWhileWaiting() {
         return 3 * FeedReadCache.sizeOfToken(node.partitioning().partitionCount());
     }
 
@@ -191,7 +194,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     }
 
     @Override
-    public void onEnd() {
+    public void onComplete() {
         onFinished();
         if (error != null) {
             discardPage();

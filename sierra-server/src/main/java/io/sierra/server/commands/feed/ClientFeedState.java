@@ -48,7 +48,8 @@ final class ClientFeedState implements ClientCommandState {
     private long takenBytes;
 
     static ClientFeedState of(CommandDispatcher client) {
-        return client.state(Kind.FEED, ClientFeedState.class, _ -> new ClientFeedState());
+        return client.getOrCreateState(
+                Kind.FEED, ClientFeedState.class, _ -> new ClientFeedState());
     }
 
     FeedReadCache cache() {
@@ -110,7 +111,7 @@ final class ClientFeedState implements ClientCommandState {
     }
 
     @Override
-    public void end(@Nullable Failure reason) {
+    public void cancelAll(@Nullable Failure reason) {
         dropPrepared();
     }
 }

@@ -34,7 +34,7 @@ import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.read.FirstEventReader;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -78,11 +78,11 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             GroupCommandSupport.requirePermissions(client, key.group(), prefix.getBytes(UTF_8));
         }
         this.groups = client.commands().groups();
-        this.registry = client.frontEnd().pollers();
+        this.registry = client.connectionServices().pollers();
         this.origin = originOf(client.connection());
         this.barrier = new FeedBarrier(client.stalenessGuard(), clock);
         this.wanted =
-                AbstractGroupMember.withoutServerState(
+                AbstractGroupMember.excludeInternalStreams(
                         arguments.withErasures(arguments.filter(), client));
     }
 
@@ -95,12 +95,12 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             return Outcome.WAITING;
         }
         if (claim.joined().isCompletedExceptionally()
-                && claim.joined().exceptionNow() instanceof RefusedException refusal) {
+                && claim.joined().exceptionNow() instanceof CommandRejectedException rejection) {
             // No group was created, so there is none to leave.
-            if (arguments.leaves() && CompletenessGuard.hasCaused(refusal)) {
+            if (arguments.leaves() && CompletenessGuard.isGapError(rejection)) {
                 return replyToLeave(reader);
             }
-            throw refusal;
+            throw rejection;
         }
         return arguments.leaves() ? leave(claim, reader) : readPage(claim, reader, mayWait);
     }
@@ -137,7 +137,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
                     joined.complete(member);
                 }
             } catch (GroupException | IOException | RuntimeException e) {
-                joined.completeExceptionally(GroupCommandSupport.refusal(e));
+                joined.completeExceptionally(GroupCommandSupport.toCommandError(e));
             } catch (Error e) {
                 joined.completeExceptionally(e);
             }
@@ -165,15 +165,15 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         if (page == null) {
             return false;
         }
-        member.hold(arguments.holds());
-        return member.store(page);
+        member.setHolds(arguments.holds());
+        return member.storeRejections(page);
     }
 
     /** Waits for the checkpoints, because the consumer may at once join again on another node. */
     private Outcome leave(Claim current, NodeReader reader) throws IOException {
         if (departure == null) {
-            current.member().resign();
-            departure = groups.storeDepartures(key.group());
+            current.member().leaveGroup();
+            departure = groups.flushDepartures(key.group());
             var _ = departure.thenRun(current.poller().resume());
         }
         return departure.isDone() ? replyToLeave(reader) : Outcome.WAITING;
@@ -189,7 +189,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
 
     private Outcome readPage(Claim current, NodeReader reader, boolean mayWait) throws IOException {
         MemberAssignment assignment = current.member().assignment(current.poller());
-        PartitionReadFailures problems = current.member().readProblems();
+        PartitionReadFailures problems = current.member().readFailures();
         boolean areAvailable = subscriptions.areAllAvailable(assignment.partitionIds().size());
         List<Integer> readable = readableOf(assignment, areAvailable, problems, mayWait);
         if (awaitsCatchUp(
@@ -212,16 +212,18 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         }
 
         PageLimit size =
-                readable.stream().anyMatch(assignment::hasSuspects) ? limit.withEvents(1) : limit;
+                readable.stream().anyMatch(assignment::hasPoisonSuspects)
+                        ? limit.withEvents(1)
+                        : limit;
         EventRedeliveryCollector released = readReleased(assignment, size, readable, cut);
         FeedMerger merger = mergerOf(reader, assignment, size, released);
         List<Integer> merged =
-                assignment.takesNewEvents() && released.allowsNewEvents() ? readable : List.of();
+                assignment.acceptsNewEvents() && released.allowsNewEvents() ? readable : List.of();
         FeedPage page;
         try {
             page = merge(merger, assignment, merged, cut);
         } catch (IOException e) {
-            problems.isolate(
+            problems.findFailedPartitions(
                     e,
                     merged,
                     id ->
@@ -233,13 +235,13 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             return Outcome.UNFINISHED;
         }
         problems.onMerged(merged, assignment.partitionIds());
-        List<FeedPage.Entry> events = new ArrayList<>(released.inFeedOrder());
+        List<FeedPage.Entry> events = new ArrayList<>(released.entriesInFeedOrder());
         events.addAll(page.events());
         RetryReader.Batch retries =
                 addRetries(
                         assignment,
                         page,
-                        merger.room(),
+                        merger.remainingPageLimit(),
                         events,
                         id -> readable.contains(id) && page.token().next()[id] <= cut[id]);
         if (arguments.onlyReleases()) {
@@ -247,13 +249,13 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             // the retries come last, so that failing retries cannot use up every page either.
             Collections.rotate(events, retries.events().size());
         }
-        retries = released.with(retries, page.token().next());
+        retries = released.mergeWithRetries(retries, page.token().next());
         if (arguments.isComplete()) {
             new CompletenessGuard(reader.withoutRetries(), required, session)
                     .checkRetries(retries.possibleGaps());
         }
         if (events.isEmpty()) {
-            merger.failAtGap();
+            merger.throwIfStoppedAtGap();
         }
         boolean areAllReadable = readable.size() == assignment.partitionIds().size();
 
@@ -271,7 +273,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         boolean isHeldBack =
                 page.isCaughtUp()
                         && !isCurrent
-                        && barrier.holdsBack(led, hasResult, current.poller().resume());
+                        && barrier.shouldDelayPage(led, hasResult, current.poller().resume());
         if (replies && isHeldBack) {
             return Outcome.RETRY_SOON;
         }
@@ -281,10 +283,10 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
                             && isCurrent
                             && led.length == assignment.partitionIds().size()
                             && !retries.hasMore()
-                            && assignment.isComplete();
+                            && assignment.isStable();
             FeedPage whole = new FeedPage(events, page.token(), isCaughtUp, skipsExpired);
             GroupAckToken token =
-                    assignment.tokenOf(
+                    assignment.ackTokenOf(
                             whole,
                             retries,
                             GroupAckToken.scopeOf(key, arguments.filterHash()),
@@ -292,7 +294,8 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
 
             encode(reader, wanted, whole, cut, arguments.withFilterVersion(token.encode()));
         }
-        if (!current.member().tryRecord(current.poller(), assignment, page, retries, only)) {
+        if (!current.member()
+                .tryRecordDelivery(current.poller(), assignment, page, retries, only)) {
             discardPage();
             return Outcome.UNFINISHED;
         }
@@ -307,7 +310,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
 
     /** Returns false for a loading or offline partition, which must not stall the others. */
     private boolean canCatchUp(int partitionId) {
-        Failure problem = subscriptions.problemOf(partitionId);
+        Failure problem = subscriptions.partitionFailure(partitionId);
         return !(problem instanceof Failure.PartitionLoading
                 || problem instanceof Failure.PartitionFailed);
     }
@@ -320,7 +323,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
                         new RespFeedEventEncoder(arguments.fields(), version()), size.bytes());
         RetryQuota offer = assignment.retries();
         if (!offer.partitions().isEmpty() && !assignment.isRetryTurn()) {
-            long[] starts = assignment.start(cut.length).next();
+            long[] starts = assignment.startToken(cut.length).next();
             RetryReader reader =
                     Objects.requireNonNull(claim)
                             .member()
@@ -328,7 +331,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             long maxEvents = Math.min(size.events(), Integer.MAX_VALUE);
             released.onRead(
                     reader.readReleased(
-                            maxEvents - offer.shareOf(maxEvents),
+                            maxEvents - offer.eventsReservedForRetries(maxEvents),
                             id ->
                                     readable.contains(id) && starts[id] <= cut[id]
                                             ? starts[id]
@@ -345,11 +348,12 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         EventFilter filter =
                 unhandled()
                         .and(event ->
-                                assignment.shouldDeliver(event) || released.isContinuedBy(event));
+                                assignment.shouldDeliver(event)
+                                        || released.continuesReleasedStream(event));
         // Waiting for an unreachable partition would stall the member's other partitions.
         FeedMerger merger = newMerger(reader.withoutRetries(), filter, size);
-        merger.startAfter(released.size());
-        merger.reserve(assignment.retries().shareOf(size.events()));
+        merger.deductFromPageLimit(released.usedPageLimit());
+        merger.reserveEventSlots(assignment.retries().eventsReservedForRetries(size.events()));
         return merger;
     }
 
@@ -358,7 +362,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             throws IOException {
         long[] ends = new long[cut.length];
         partitionIds.forEach(id -> ends[id] = cut[id]);
-        return merger.merge(assignment.start(ends.length), ends, PrefetchedPage.NONE);
+        return merger.merge(assignment.startToken(ends.length), ends, PrefetchedPage.NONE);
     }
 
     /**
@@ -380,9 +384,9 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         RetryReader.Sink sink =
                 (event, mustBeAlone) -> {
                     byte[] encoded = encoder.tryEncode(event);
-                    encoder.charge(encoded == null ? 0 : encoded.length);
+                    encoder.adjustBufferedBytes(encoded == null ? 0 : encoded.length);
                     leftBytes[0] -=
-                            FeedEventHeader.ofSelected(event, encoder.lastEscapeBytes())
+                            FeedEventHeader.ofSelected(event, encoder.lastEscapeOverheadBytes())
                                     .sizeBytes();
                     boolean fits =
                             events.isEmpty()
@@ -410,7 +414,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
 
     private EventFilter unhandled() {
         PollingMember member = Objects.requireNonNull(claim).member();
-        return wanted.and(event -> !member.isHandled(event));
+        return wanted.and(event -> !member.isAlreadyHandled(event));
     }
 
     /** Returns the available partitions of the member. Fails a final attempt if there are none. */
@@ -422,8 +426,8 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         List<Integer> readable = new ArrayList<>();
         Failure lastProblem = null;
         for (int id : assignment.partitionIds()) {
-            Failure offline = areAvailable ? null : subscriptions.problemOf(id);
-            Failure problem = offline == null ? problems.recent(id) : offline;
+            Failure offline = areAvailable ? null : subscriptions.partitionFailure(id);
+            Failure problem = offline == null ? problems.recentFailureOf(id) : offline;
             if (problem == null) {
                 readable.add(id);
             } else {
@@ -431,7 +435,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             }
         }
         if (readable.isEmpty() && lastProblem != null && !mayWait) {
-            throw new RefusedException(lastProblem);
+            throw new CommandRejectedException(lastProblem);
         }
         return readable;
     }
@@ -441,7 +445,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             FeedPage.Entry entry, NodeReader reader) throws IOException {
         int partitionId = entry.partitionId();
         long sequence = entry.sequence();
-        return FirstEventReader.inPartition(
+        return FirstEventReader.readFromPartition(
                         reader,
                         partitionId,
                         ScanRange.ascending(sequence, sequence),

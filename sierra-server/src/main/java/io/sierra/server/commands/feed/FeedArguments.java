@@ -105,7 +105,7 @@ final class FeedArguments {
                     .noneMatch(each ->
                             each.partitionId() == rejection.partitionId()
                                     && each.next() > rejection.sequence())) {
-                throw ArgumentCursor.invalidArgument(rejection.notInPage());
+                throw ArgumentCursor.invalidArgument(rejection.notInPageError());
             }
         }
         if (member == null) {
@@ -133,54 +133,55 @@ final class FeedArguments {
 
     private void takeOption(ArgumentCursor words) {
         if (words.takeKeyword("AFTER")) {
-            ArgumentCursor.requireFirst(!hasAfter, "AFTER");
+            ArgumentCursor.requireNotDuplicate(!hasAfter, "AFTER");
             hasAfter = true;
             token = takeToken(words, "AFTER", FeedToken::decode);
         } else if (words.takeKeyword("GROUP")) {
-            ArgumentCursor.requireFirst(member == null, "GROUP");
+            ArgumentCursor.requireNotDuplicate(member == null, "GROUP");
             member =
                     new MemberKey(
                             GroupCommandSupport.takeGroup(words), takeName(words, "consumer name"));
         } else if (words.takeKeyword("ACK")) {
-            ArgumentCursor.requireFirst(!hasAck, "ACK");
+            ArgumentCursor.requireNotDuplicate(!hasAck, "ACK");
             hasAck = true;
             ack = takeToken(words, "ACK", GroupAckToken::decode);
         } else if (words.takeKeyword("REJECT")) {
             int partitionId =
                     Math.clamp(words.takeNumber("partition_id after REJECT"), 0, Integer.MAX_VALUE);
             long sequence = words.takeNumber("partition_sequence after REJECT <partition_id>");
-            rejections.add(GroupCommandSupport.takeRejection(words).at(partitionId, sequence));
+            rejections.add(
+                    GroupCommandSupport.takeRejection(words).withPosition(partitionId, sequence));
         } else if (words.takeKeyword("HOLD")) {
             takeHold(words);
         } else if (words.takeKeyword("LEAVE")) {
-            ArgumentCursor.requireFirst(!leaves, "LEAVE");
+            ArgumentCursor.requireNotDuplicate(!leaves, "LEAVE");
             leaves = true;
         } else if (words.takeKeyword("MAXDELIVERIES")) {
-            ArgumentCursor.requireFirst(maxDeliveries == null, "MAXDELIVERIES");
+            ArgumentCursor.requireNotDuplicate(maxDeliveries == null, "MAXDELIVERIES");
             maxDeliveries = GroupCommandSupport.takeMaxDeliveries(words);
         } else if (words.takeKeyword("NAME")) {
-            ArgumentCursor.requireFirst(name == null, "NAME");
+            ArgumentCursor.requireNotDuplicate(name == null, "NAME");
             name = takeName(words, "name after NAME");
         } else if (words.takeKeyword("FROM")) {
-            ArgumentCursor.requireFirst(from == null, "FROM");
+            ArgumentCursor.requireNotDuplicate(from == null, "FROM");
             from = takeStart(words);
         } else if (words.takeKeyword("COMPLETE")) {
-            ArgumentCursor.requireFirst(!isComplete, "COMPLETE");
+            ArgumentCursor.requireNotDuplicate(!isComplete, "COMPLETE");
             isComplete = true;
         } else if (words.takeKeyword("COUNT")) {
-            ArgumentCursor.requireFirst(count == 0, "count");
+            ArgumentCursor.requireNotDuplicate(count == 0, "count");
             count = words.takePositiveNumber();
         } else if (words.takeKeyword("BLOCK")) {
-            ArgumentCursor.requireFirst(!mayBlock(), "block");
+            ArgumentCursor.requireNotDuplicate(!mayBlock(), "block");
             blockMillis = words.takeNumber("milliseconds after BLOCK");
         } else if (words.takeKeyword("FORMAT")) {
-            ArgumentCursor.requireFirst(!isJson, "FORMAT");
+            ArgumentCursor.requireNotDuplicate(!isJson, "FORMAT");
             isJson = words.takeKeyword("JSON");
             if (!isJson) {
-                throw words.unexpected("JSON after FORMAT");
+                throw words.unexpectedArgumentError("JSON after FORMAT");
             }
         } else if (words.takeKeyword("FIELDS")) {
-            fields = EventFormatOptionParser.take(words, fields);
+            fields = EventFormatOptionParser.takeFields(words, fields);
         } else {
             takeFilterOption(words);
         }
@@ -199,17 +200,17 @@ final class FeedArguments {
 
     private void takeFilterOption(ArgumentCursor words) {
         if (words.takeKeyword("ERASURES")) {
-            ArgumentCursor.requireFirst(!hasErasures, "ERASURES");
+            ArgumentCursor.requireNotDuplicate(!hasErasures, "ERASURES");
             hasErasures = true;
         } else if (words.takeKeyword("FILTERVERSION")) {
-            ArgumentCursor.requireFirst(filterVersion == 0, "FILTERVERSION");
+            ArgumentCursor.requireNotDuplicate(filterVersion == 0, "FILTERVERSION");
             filterVersion = words.takeNumber("number after FILTERVERSION");
             if (filterVersion < 1 || filterVersion > MAX_FILTER_VERSION) {
                 throw ArgumentCursor.invalidArgument(
                         "FILTERVERSION must be 1 to " + MAX_FILTER_VERSION);
             }
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
-            throw words.unexpected(
+            throw words.unexpectedArgumentError(
                     "AFTER, NAME, GROUP, ACK, REJECT, HOLD, LEAVE, FROM, STREAMPREFIX, NAMES,"
                             + " ERASURES, FILTERVERSION, MAXDELIVERIES, COMPLETE, COUNT, BLOCK,"
                             + " FIELDS or FORMAT");
@@ -230,9 +231,9 @@ final class FeedArguments {
 
     private <T> @Nullable T takeToken(
             ArgumentCursor words, String option, Function<byte[], T> decoder) {
-        byte[] text = words.takeData();
+        byte[] text = words.takeBytes();
         if (text == null) {
-            throw words.unexpected("a token or an empty string after " + option);
+            throw words.unexpectedArgumentError("a token or an empty string after " + option);
         }
         String whole = new String(text, UTF_8);
         Matcher versioned = VERSIONED_TOKEN.matcher(whole);
@@ -262,7 +263,7 @@ final class FeedArguments {
         if (words.takeKeyword("TIME")) {
             return new Start.AtTime(words.takeTime("TIME"));
         }
-        throw words.unexpected("START, LATEST or TIME after FROM");
+        throw words.unexpectedArgumentError("START, LATEST or TIME after FROM");
     }
 
     /** Returns the token to resume from, or null if it is absent or empty. */
@@ -360,7 +361,8 @@ final class FeedArguments {
     /** Adds the tombstones that ERASURES selects to a filter. */
     EventFilter withErasures(EventFilter events, CommandDispatcher client) {
         return hasErasures
-                ? FeedFilters.withErasures(events, filter.prefixes(), client.access().limits())
+                ? FeedFilters.withErasures(
+                        events, filter.prefixes(), client.permissions().userIfRestricted())
                 : events;
     }
 

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  */
 final class FeedCommand implements ServerCommand {
     @Override
-    public String insteadInTransaction() {
+    public String transactionRejectionHint() {
         return "; use EPSCAN to read inside a transaction";
     }
 
@@ -41,6 +41,6 @@ final class FeedCommand implements ServerCommand {
                         : new ConsumerGroupFeedPoll(arguments, client);
         LongPoll control =
                 client.subscriptions().open(poll, arguments.mayBlock(), client.stalenessGuard());
-        ClientPoll.of(client).startWithLimit(control, poll, arguments.blockMillis());
+        ClientPoll.of(client).startWithCappedTimeout(control, poll, arguments.blockMillis());
     }
 }

@@ -85,7 +85,7 @@ final class FeedPageEncoder {
         boolean moveNext(RespWriter reply) {
             int length = lengths.getInt(moved++);
             if (length > 0) {
-                reply.frames(encoded, length);
+                reply.writeFrames(encoded, length);
             }
             return length > 0;
         }
@@ -187,16 +187,16 @@ final class FeedPageEncoder {
     }
 
     private void writeMap(FeedPage page, String token, RespWriter reply, Runnable writeEvents) {
-        reply.mapHeader(4);
-        reply.key(EVENTS);
-        reply.arrayHeader(count);
+        reply.writeMapHeader(4);
+        reply.writeKey(EVENTS);
+        reply.writeArrayHeader(count);
         writeEvents.run();
-        reply.key(TOKEN);
-        reply.bulk(token);
-        reply.key(CAUGHT_UP);
-        reply.bool(page.isCaughtUp());
-        reply.key(EXPIRED);
-        reply.bool(skipsExpired);
+        reply.writeKey(TOKEN);
+        reply.writeBulkString(token);
+        reply.writeKey(CAUGHT_UP);
+        reply.writeBoolean(page.isCaughtUp());
+        reply.writeKey(EXPIRED);
+        reply.writeBoolean(skipsExpired);
     }
 
     /** Writes the bulk string piece by piece, which avoids another copy of the events. */

@@ -16,7 +16,7 @@ import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.Account;
 import io.sierra.server.commands.CommandDispatcher;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -60,10 +60,12 @@ final class FeedPoll extends AbstractFeedPoll {
                 new FeedBarrier(
                         arguments.startsAtLatest() ? StalenessGuard.NONE : client.stalenessGuard(),
                         clock);
-        this.account = client.access().account();
+        this.account = client.permissions().account();
         this.view = currentView(); // before the filter, which may already reflect a change
-        this.filter = arguments.withErasures(client.access().seen(arguments.filter()), client);
-        this.pollers = client.frontEnd().pollers().named();
+        this.filter =
+                arguments.withErasures(
+                        client.permissions().restrictToReadable(arguments.filter()), client);
+        this.pollers = client.connectionServices().pollers().namedConsumers();
         this.origin = arguments.name() == null ? null : originOf(client.connection());
 
         this.prepared = state.takePrepared(view);
@@ -86,7 +88,7 @@ final class FeedPoll extends AbstractFeedPoll {
             return Outcome.RETRY_SOON;
         }
         if (unavailable != null) {
-            throw new RefusedException(unavailable);
+            throw new CommandRejectedException(unavailable);
         }
         if (awaitsCatchUp(IntStream.of(partitionIds), mayWait)) {
             return Outcome.RETRY_SOON;
@@ -98,7 +100,7 @@ final class FeedPoll extends AbstractFeedPoll {
             }
             hasSkippedExpired =
                     arguments.token() == null
-                            && ExpiredEventDetector.precede(
+                            && ExpiredEventDetector.hasExpiredEventsBeforeStart(
                                     arguments.from(), start.token().next(), reader);
             if (hasSkippedExpired && arguments.isComplete()) {
                 CompletenessGuard.checkStart(
@@ -116,7 +118,7 @@ final class FeedPoll extends AbstractFeedPoll {
         }
         Failure problem = null;
         for (int id = 0; id < node.partitioning().partitionCount() && problem == null; id++) {
-            problem = isLocal ? node.failureOf(id) : subscriptions.problemOf(id);
+            problem = isLocal ? node.failureOf(id) : subscriptions.partitionFailure(id);
             if (problem == null && !isLocal && !node.availability().knowsLeaderOf(id)) {
                 problem = new Failure.NoLeader(id); // its last commits may be unknown here
             }
@@ -131,7 +133,7 @@ final class FeedPoll extends AbstractFeedPoll {
         // page, or erase events that were read ahead.
         if (!isCurrent
                 && !node.availability().hasAllPartitions()
-                && barrier.holdsBack(partitionIds, /* hasEvents= */ false, resume)) {
+                && barrier.shouldDelayPage(partitionIds, /* hasEvents= */ false, resume)) {
             return Outcome.RETRY_SOON;
         }
         // A consumer that failed on a first page with events would start again from a later end.
@@ -150,9 +152,9 @@ final class FeedPoll extends AbstractFeedPoll {
         boolean isHeldBack =
                 page.isCaughtUp()
                         && !isCurrent
-                        && barrier.holdsBack(partitionIds, !page.events().isEmpty(), resume);
+                        && barrier.shouldDelayPage(partitionIds, !page.events().isEmpty(), resume);
         if (page.events().isEmpty()) {
-            merger.failAtGap();
+            merger.throwIfStoppedAtGap();
             token = page.token();
             hasSkippedExpired = skipsExpired;
             if (mayWait && !isStartOnly) {
@@ -180,8 +182,10 @@ final class FeedPoll extends AbstractFeedPoll {
         if (!session.isVerified(start.token())) {
             return null;
         }
-        PrefetchedPage remainder = merger.remainder();
-        return remainder != null && memory.hasSpare(remainder.heapBytes()) ? remainder : null;
+        PrefetchedPage remainder = merger.cursorsForNextPage();
+        return remainder != null && memory.hasSpareCapacity(remainder.heapBytes())
+                ? remainder
+                : null;
     }
 
     @Override
@@ -194,8 +198,8 @@ final class FeedPoll extends AbstractFeedPoll {
     }
 
     @Override
-    public void onEnd() {
-        super.onEnd();
+    public void onComplete() {
+        super.onComplete();
         if (next != null) {
             next.readAhead();
         }

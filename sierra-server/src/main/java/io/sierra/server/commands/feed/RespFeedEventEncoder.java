@@ -31,9 +31,9 @@ public final class RespFeedEventEncoder extends FeedEventEncoder {
     /** Writes an event of any size. */
     static void write(EventView event, EventReplyFormat fields, RespWriter writer) {
         if (fields.isJson()) {
-            writer.frames(EventJsonEncoder.ofThread().event(event, writer));
+            writer.writeFrames(EventJsonEncoder.forCurrentThread().encodeEvent(event, writer));
         } else {
-            EventReplies.event(event, fields, writer);
+            EventReplies.writeEvent(event, fields, writer);
         }
     }
 
@@ -41,23 +41,26 @@ public final class RespFeedEventEncoder extends FeedEventEncoder {
     protected byte[] encode(EventView event) {
         ByteBuf encoded;
         if (fields.isJson()) {
-            EventJsonEncoder json = EventJsonEncoder.ofThread();
-            encoded = json.event(event, scratchWriter).bytes();
-            escapeBytes = json.lastEscapeBytes();
+            EventJsonEncoder json = EventJsonEncoder.forCurrentThread();
+            encoded = json.encodeEvent(event, scratchWriter).bytes();
+            escapeBytes = json.lastEscapeOverheadBytes();
         } else {
             encoded = scratch.clear();
-            EventReplies.event(event, fields, scratchWriter);
+            EventReplies.writeEvent(event, fields, scratchWriter);
         }
         return Arrays.copyOf(encoded.array(), encoded.writerIndex());
     }
 
     @Override
     protected void skip(EventView event) {
-        escapeBytes = fields.isJson() ? EventJsonEncoder.ofThread().escapeBytes(event) : 0;
+        escapeBytes =
+                fields.isJson()
+                        ? EventJsonEncoder.forCurrentThread().escapeOverheadBytes(event)
+                        : 0;
     }
 
     @Override
-    public long lastEscapeBytes() {
+    public long lastEscapeOverheadBytes() {
         return escapeBytes;
     }
 }

@@ -50,7 +50,7 @@ public sealed interface ChannelName {
      */
     record Silent() implements ChannelName {}
 
-    record Refused(Failure failure) implements ChannelName {}
+    record Rejected(Failure failure) implements ChannelName {}
 
     /** Parses a channel name. {@code keyRule} derives the partition keys of streams. */
     static ChannelName parse(byte[] channel, PartitionKeyRule keyRule) {
@@ -58,20 +58,20 @@ public sealed interface ChannelName {
         ChannelOptions options = ChannelOptions.of(text);
         String name = options.name();
         if (!name.startsWith(STREAM) && !name.startsWith(PARTITION) && !isAll(name)) {
-            String hint = ChannelNameSuggester.of(name);
-            return hint == null ? new Silent() : refused(options, hint);
+            String hint = ChannelNameSuggester.suggest(name);
+            return hint == null ? new Silent() : rejected(options, hint);
         }
-        String problem = options.problem();
+        String problem = options.validationError();
         if (problem != null) {
-            return refused(options, problem);
+            return rejected(options, problem);
         }
         if (name.startsWith(STREAM)) {
             return Utf8.isValid(channel)
                     ? stream(options, keyRule)
-                    : refused(options, "expected UTF-8");
+                    : rejected(options, "expected UTF-8");
         }
         if (options.partitionKey() != null) {
-            return refused(options, "pk= is allowed only with " + STREAM + "<stream id>");
+            return rejected(options, "pk= is allowed only with " + STREAM + "<stream id>");
         }
         return name.startsWith(PARTITION) ? partitions(options, keyRule) : all(options);
     }
@@ -79,27 +79,27 @@ public sealed interface ChannelName {
     private static ChannelName stream(ChannelOptions options, PartitionKeyRule keyRule) {
         String typoHint = options.typoHint();
         if (typoHint != null) {
-            return refused(options, typoHint);
+            return rejected(options, typoHint);
         }
         byte[] id = options.name().substring(STREAM.length()).getBytes(StandardCharsets.UTF_8);
         String problem = StreamId.problemWith(id);
         if (problem != null) {
-            return refused(options, id.length == 0 ? "expected stream id" : problem);
+            return rejected(options, id.length == 0 ? "expected stream id" : problem);
         }
         StreamId streamId = StreamId.ofUtf8(id);
         PartitionKey explicitKey = options.partitionKey();
-        Failure ofTag = options.isKeyOfTag() ? HashTagParser.problemWith(keyRule) : null;
+        Failure ofTag = options.isKeyOfTag() ? HashTagParser.checkTagsSupported(keyRule) : null;
         Failure failure =
                 ofTag == null
-                        ? PartitionKeyResolver.problemWith(keyRule, streamId, explicitKey)
+                        ? PartitionKeyResolver.validate(keyRule, streamId, explicitKey)
                         : ofTag;
         if (failure != null) {
-            return refused(options, failure);
+            return rejected(options, failure);
         }
-        PartitionKey key = PartitionKeyResolver.keyOf(keyRule, streamId, explicitKey);
+        PartitionKey key = PartitionKeyResolver.resolve(keyRule, streamId, explicitKey);
         return new Events(
                 new SubscribeStreams(
-                        List.of(new StreamStart(streamId, key, options.from())),
+                        List.of(new StreamStart(streamId, key, options.startPosition())),
                         options.window(),
                         ChannelOptions.JSON));
     }
@@ -109,11 +109,11 @@ public sealed interface ChannelName {
                 options.name().substring(PARTITION.length()).getBytes(StandardCharsets.UTF_8);
         ParsedPartitions partitions = ParsedPartitions.of(selector, keyRule);
         if (partitions == null) {
-            return refused(options, "expected " + PartitionSetParser.FORM);
+            return rejected(options, "expected " + PartitionSetParser.FORM);
         }
         Failure problem = partitions.tagProblem();
         return problem != null
-                ? refused(options, problem)
+                ? rejected(options, problem)
                 : new Events(subscribe(partitions.set(), options));
     }
 
@@ -125,21 +125,25 @@ public sealed interface ChannelName {
     private static ChannelName all(ChannelOptions options) {
         return options.name().equals(ALL)
                 ? new Events(subscribe(new PartitionSet.All(), options))
-                : refused(options, "expected from= or window= after '?'");
+                : rejected(options, "expected from= or window= after '?'");
     }
 
     private static SubscribePartitions subscribe(PartitionSet partitions, ChannelOptions options) {
         return new SubscribePartitions(
-                partitions, Map.of(), options.from(), options.window(), ChannelOptions.JSON);
+                partitions,
+                Map.of(),
+                options.startPosition(),
+                options.window(),
+                ChannelOptions.JSON);
     }
 
-    private static ChannelName refused(ChannelOptions options, Failure failure) {
+    private static ChannelName rejected(ChannelOptions options, Failure failure) {
         return failure instanceof Failure.InvalidArgument(var reason)
-                ? refused(options, reason)
-                : new Refused(failure);
+                ? rejected(options, reason)
+                : new Rejected(failure);
     }
 
-    private static ChannelName refused(ChannelOptions options, String reason) {
-        return new Refused(options.refuse(reason));
+    private static ChannelName rejected(ChannelOptions options, String reason) {
+        return new Rejected(options.reject(reason));
     }
 }

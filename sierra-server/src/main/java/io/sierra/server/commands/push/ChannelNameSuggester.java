@@ -18,14 +18,15 @@ public final class ChannelNameSuggester {
      * Returns a hint such as {@code did you mean sierra:stream:<stream id>?} for {@code
      * sierra:strem:x}, or null for an unrelated name such as {@code sierra:news}.
      */
-    public static @Nullable String of(String name) {
+    public static @Nullable String suggest(String name) {
         if (!name.startsWith(ChannelName.PREFIX)) {
             return null;
         }
         String rest = name.substring(ChannelName.PREFIX.length()).toLowerCase(Locale.ROOT);
         String kind = rest.split("[:?]", 2)[0];
         return KINDS.stream()
-                .filter(known -> kind.equals(known) || SpellingSuggester.isOneSlip(kind, known))
+                .filter(known ->
+                        kind.equals(known) || SpellingSuggester.isOneEditApart(kind, known))
                 .findFirst()
                 .map(intended -> "did you mean " + formOf(intended) + "?")
                 .orElse(null);

@@ -14,7 +14,7 @@ public interface ChannelNameWriter {
     void write(EventView event, RespWriter out);
 
     static ChannelNameWriter fixed(byte[] channel) {
-        return (_, out) -> out.bulk(channel);
+        return (_, out) -> out.writeBulkString(channel);
     }
 
     static ChannelNameWriter ofEverything() {
@@ -35,6 +35,6 @@ public interface ChannelNameWriter {
 
     /** Uses {@code sierra:partition:<id>} with the event's partition id. */
     static ChannelNameWriter ofPartitions() {
-        return (event, out) -> out.bulk(ChannelName.PARTITION + event.partitionId());
+        return (event, out) -> out.writeBulkString(ChannelName.PARTITION + event.partitionId());
     }
 }

@@ -79,7 +79,7 @@ public final class ChannelOptions {
     }
 
     /** Returns the error in the options, or null if they are valid. */
-    public @Nullable String problem() {
+    public @Nullable String validationError() {
         return problem;
     }
 
@@ -89,7 +89,7 @@ public final class ChannelOptions {
     }
 
     /** Returns the start position, which defaults to LATEST. */
-    public Start from() {
+    public Start startPosition() {
         Start given = from;
         return given == null ? new Start.Latest() : given;
     }
@@ -109,7 +109,7 @@ public final class ChannelOptions {
     }
 
     /** Returns an error that quotes the channel name. */
-    public Failure refuse(String reason) {
+    public Failure reject(String reason) {
         return new Failure.InvalidArgument("channel '" + TextExcerpt.of(channel) + "': " + reason);
     }
 
@@ -137,9 +137,9 @@ public final class ChannelOptions {
         String word = part.substring(0, part.indexOf('=') + 1).toLowerCase(Locale.ROOT);
         boolean isSimilar =
                 word.equals(option)
-                        || (!option.equals(KEY) && SpellingSuggester.isOneSlip(word, option));
+                        || (!option.equals(KEY) && SpellingSuggester.isOneEditApart(word, option));
         String value = part.substring(part.indexOf('=') + 1);
-        return isSimilar && !isOption(part) && of("?" + option + value).problem() == null;
+        return isSimilar && !isOption(part) && of("?" + option + value).validationError() == null;
     }
 
     private void take(String part) {
@@ -165,7 +165,7 @@ public final class ChannelOptions {
         switch (key) {
             case "from" -> {
                 if (isNumber) {
-                    from = new Start.At(UnsignedLongParser.parseCut(bytes));
+                    from = new Start.At(UnsignedLongParser.parseClamped(bytes));
                 } else if (value.equalsIgnoreCase("latest")) {
                     from = new Start.Latest();
                 } else {
@@ -174,7 +174,7 @@ public final class ChannelOptions {
             }
             case "window" -> {
                 if (isNumber) {
-                    window = UnsignedLongParser.parseCut(bytes);
+                    window = UnsignedLongParser.parseClamped(bytes);
                 } else {
                     problem =
                             "expected number after window=, but got '"
@@ -199,7 +199,7 @@ public final class ChannelOptions {
     /** Parses a start time. Sets {@link #problem} and returns null if the text is not a time. */
     private @Nullable Start startAt(String time) {
         try {
-            return new Start.AtTime(TimeParser.millisOf(time));
+            return new Start.AtTime(TimeParser.parseMillis(time));
         } catch (IllegalArgumentException _) {
             problem =
                     "expected number or latest after from=, but got '" + TextExcerpt.of(time) + "'";

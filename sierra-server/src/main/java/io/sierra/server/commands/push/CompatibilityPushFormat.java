@@ -34,53 +34,56 @@ final class CompatibilityPushFormat implements PushFormat {
     }
 
     @Override
-    public void event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
+    public void writeEvent(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
         RespBuffer text =
-                json ? EventJsonEncoder.ofThread().event(subscriptionId, cursor, event, out) : null;
+                json
+                        ? EventJsonEncoder.forCurrentThread()
+                                .encodeEvent(subscriptionId, cursor, event, out)
+                        : null;
         RespWriter flat = begin(subscriptionId, out);
-        flat.integer(cursor);
+        flat.writeInteger(cursor);
         if (text == null) {
-            EventReplies.event(event, flat);
+            EventReplies.writeEvent(event, flat);
         } else {
-            flat.bulk(text);
+            flat.writeBulkString(text);
         }
     }
 
     @Override
-    public void caughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
+    public void writeCaughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
         positions(PushFieldEncoding.CAUGHTUP, subscriptionId, positions, out);
     }
 
     @Override
-    public void heartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
+    public void writeHeartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
         positions(PushFieldEncoding.HEARTBEAT, subscriptionId, positions, out);
     }
 
     @Override
-    public void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
+    public void writeAssignment(UUID subscriptionId, Positions positions, RespWriter out) {
         positions(PushFieldEncoding.ASSIGNED, subscriptionId, positions, out);
     }
 
     @Override
-    public void error(UUID subscriptionId, String text, RespWriter out) {
+    public void writeError(UUID subscriptionId, String text, RespWriter out) {
         RespWriter flat = begin(subscriptionId, out);
-        flat.key(PushFieldEncoding.ERROR);
-        flat.bulk(text);
+        flat.writeKey(PushFieldEncoding.ERROR);
+        flat.writeBulkString(text);
     }
 
     private void positions(
             ReplyKey what, UUID subscriptionId, Positions positions, RespWriter out) {
         RespWriter flat = begin(subscriptionId, out);
-        flat.key(what);
+        flat.writeKey(what);
         PushFieldEncoding.positions(positions, flat);
     }
 
     /** Writes the header, kind and id, and returns the writer for the remaining two elements. */
     private RespWriter begin(UUID subscriptionId, RespWriter out) {
-        out.pushHeader(4);
+        out.writePushHeader(4);
         RespWriter flat = out.inResp2();
-        flat.bulk(kind);
-        flat.uuid(
+        flat.writeBulkString(kind);
+        flat.writeUuid(
                 subscriptionId.getMostSignificantBits(), subscriptionId.getLeastSignificantBits());
         return flat;
     }

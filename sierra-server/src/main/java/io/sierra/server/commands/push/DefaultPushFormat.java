@@ -37,58 +37,61 @@ public final class DefaultPushFormat implements PushFormat {
      *
      * @param count the number of the connection's subscriptions, including the new one
      */
-    public static void confirmation(UUID subscriptionId, long count, RespWriter out) {
+    public static void writeSubscribeConfirmation(UUID subscriptionId, long count, RespWriter out) {
         uuid(subscriptionId, out);
-        out.pushHeader(3);
-        out.key(SUBSCRIBE);
+        out.writePushHeader(3);
+        out.writeKey(SUBSCRIBE);
         uuid(subscriptionId, out);
-        out.integer(count);
+        out.writeInteger(count);
     }
 
     @Override
-    public void event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
+    public void writeEvent(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
         RespBuffer text =
-                json ? EventJsonEncoder.ofThread().event(subscriptionId, cursor, event, out) : null;
+                json
+                        ? EventJsonEncoder.forCurrentThread()
+                                .encodeEvent(subscriptionId, cursor, event, out)
+                        : null;
         begin(4, MESSAGE, subscriptionId, out);
-        out.integer(cursor);
+        out.writeInteger(cursor);
         if (text == null) {
-            EventReplies.event(event, out);
+            EventReplies.writeEvent(event, out);
         } else {
-            out.bulk(text);
+            out.writeBulkString(text);
         }
     }
 
     @Override
-    public void caughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
+    public void writeCaughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
         begin(3, PushFieldEncoding.CAUGHTUP, subscriptionId, out);
         PushFieldEncoding.positions(positions, out);
     }
 
     @Override
-    public void heartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
+    public void writeHeartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
         begin(3, PushFieldEncoding.HEARTBEAT, subscriptionId, out);
         PushFieldEncoding.positions(positions, out);
     }
 
     @Override
-    public void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
+    public void writeAssignment(UUID subscriptionId, Positions positions, RespWriter out) {
         begin(3, PushFieldEncoding.ASSIGNED, subscriptionId, out);
         PushFieldEncoding.positions(positions, out);
     }
 
     @Override
-    public void error(UUID subscriptionId, String text, RespWriter out) {
+    public void writeError(UUID subscriptionId, String text, RespWriter out) {
         begin(3, PushFieldEncoding.ERROR, subscriptionId, out);
-        out.bulk(text);
+        out.writeBulkString(text);
     }
 
     private static void begin(int size, ReplyKey kind, UUID subscriptionId, RespWriter out) {
-        out.pushHeader(size);
-        out.key(kind);
+        out.writePushHeader(size);
+        out.writeKey(kind);
         uuid(subscriptionId, out);
     }
 
     private static void uuid(UUID id, RespWriter out) {
-        out.uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        out.writeUuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 }

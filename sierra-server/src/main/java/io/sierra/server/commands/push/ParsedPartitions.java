@@ -17,9 +17,9 @@ public record ParsedPartitions(PartitionSet set, @Nullable Failure tagProblem) {
         if (plain != null) {
             return new ParsedPartitions(plain, /* tagProblem= */ null);
         }
-        PartitionSet tagged = PartitionSetParser.parse(HashTagParser.replaceIn(text));
+        PartitionSet tagged = PartitionSetParser.parse(HashTagParser.replaceTagsWithKeys(text));
         return tagged == null
                 ? null
-                : new ParsedPartitions(tagged, HashTagParser.problemWith(keyRule));
+                : new ParsedPartitions(tagged, HashTagParser.checkTagsSupported(keyRule));
     }
 }

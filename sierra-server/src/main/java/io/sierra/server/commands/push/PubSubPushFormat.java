@@ -38,39 +38,40 @@ final class PubSubPushFormat implements PushFormat {
     }
 
     @Override
-    public void event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
-        RespBuffer message = EventJsonEncoder.ofThread().event(subscriptionId, cursor, event, out);
+    public void writeEvent(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
+        RespBuffer message =
+                EventJsonEncoder.forCurrentThread().encodeEvent(subscriptionId, cursor, event, out);
         begin(out);
         channel.write(event, out);
-        out.bulk(message);
+        out.writeBulkString(message);
     }
 
     @Override
-    public void error(UUID subscriptionId, String text, RespWriter out) {
-        RespBuffer message = EventJsonEncoder.ofThread().error(subscriptionId, text);
+    public void writeError(UUID subscriptionId, String text, RespWriter out) {
+        RespBuffer message = EventJsonEncoder.forCurrentThread().encodeError(subscriptionId, text);
         begin(out);
-        out.bulk(errorChannel);
-        out.bulk(message);
+        out.writeBulkString(errorChannel);
+        out.writeBulkString(message);
     }
 
     @Override
-    public void caughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
+    public void writeCaughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
         throw new UnsupportedOperationException("channels do not support caught-up messages");
     }
 
     @Override
-    public void heartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
+    public void writeHeartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
         throw new UnsupportedOperationException("channels do not support heartbeats");
     }
 
     private void begin(RespWriter out) {
         if (pattern == null) {
-            out.pushHeader(3);
-            out.bulk(MESSAGE);
+            out.writePushHeader(3);
+            out.writeBulkString(MESSAGE);
         } else {
-            out.pushHeader(4);
-            out.bulk(PMESSAGE);
-            out.bulk(pattern);
+            out.writePushHeader(4);
+            out.writeBulkString(PMESSAGE);
+            out.writeBulkString(pattern);
         }
     }
 }

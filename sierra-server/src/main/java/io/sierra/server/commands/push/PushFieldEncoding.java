@@ -18,14 +18,14 @@ final class PushFieldEncoding {
 
     /** Writes a map from partition id (integer) or stream id (bulk string) to the next position. */
     static void positions(Positions positions, RespWriter out) {
-        out.mapHeader(positions.size());
+        out.writeMapHeader(positions.size());
         positions.forEachPartition((partitionId, nextSequence) -> {
-            out.integer(partitionId);
-            out.integer(nextSequence);
+            out.writeInteger(partitionId);
+            out.writeInteger(nextSequence);
         });
         positions.forEachStream((streamId, nextVersion) -> {
-            out.bulk(streamId);
-            out.integer(nextVersion);
+            out.writeBulkString(streamId);
+            out.writeInteger(nextVersion);
         });
     }
 }

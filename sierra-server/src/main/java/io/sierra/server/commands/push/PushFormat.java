@@ -8,26 +8,26 @@ import java.util.UUID;
 
 /**
  * The wire format of a subscription's pushes. Each method writes one complete push, which is an
- * array in RESP2. {@link #error} may be called while another thread is writing an event.
+ * array in RESP2. {@link #writeError} may be called while another thread is writing an event.
  */
 public interface PushFormat {
     /** Writes an event. {@code cursor} numbers the subscription's events from 0. */
-    void event(UUID subscriptionId, long cursor, EventView event, RespWriter out);
+    void writeEvent(UUID subscriptionId, long cursor, EventView event, RespWriter out);
 
     /** Writes the notification that all committed events have been sent. */
-    void caughtUp(UUID subscriptionId, Positions positions, RespWriter out);
+    void writeCaughtUp(UUID subscriptionId, Positions positions, RespWriter out);
 
     /** Writes the heartbeat of an idle subscription. */
-    void heartbeat(UUID subscriptionId, Positions positions, RespWriter out);
+    void writeHeartbeat(UUID subscriptionId, Positions positions, RespWriter out);
 
     /** Writes a group member's assigned partitions and their start positions. */
-    default void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
+    default void writeAssignment(UUID subscriptionId, Positions positions, RespWriter out) {
         throw new UnsupportedOperationException(
                 "consumer group members use a different push format");
     }
 
     /** Writes the error that ends the subscription. */
-    void error(UUID subscriptionId, String text, RespWriter out);
+    void writeError(UUID subscriptionId, String text, RespWriter out);
 
     /** Returns the format that the options of ESUB or EPSUB select. */
     static PushFormat of(SubscriptionOptions options) {

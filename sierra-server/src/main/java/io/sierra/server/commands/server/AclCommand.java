@@ -8,7 +8,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -32,33 +32,38 @@ final class AclCommand extends EventLoopCommand {
 
     @Override
     public boolean readsUsers(Arguments request) {
-        return request.is(1, "LIST") || request.is(1, "USERS") || request.is(1, "GETUSER");
+        return request.isKeyword(1, "LIST")
+                || request.isKeyword(1, "USERS")
+                || request.isKeyword(1, "GETUSER");
     }
 
     @Override
     protected boolean appends(Arguments request) {
-        return request.is(1, "SETUSER") || request.is(1, "DELUSER");
+        return request.isKeyword(1, "SETUSER") || request.isKeyword(1, "DELUSER");
     }
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        AccessControl access = client.frontEnd().access();
-        RespWriter out = client.reply();
+        AccessControl access = client.connectionServices().access();
+        RespWriter out = client.replyWriter();
         switch (request.upperCaseText(1)) {
-            case "WHOAMI" -> out.bulk(client.access().userName());
+            case "WHOAMI" -> out.writeBulkString(client.permissions().userName());
             case "CAT" -> categories(request, access, out);
             case "GENPASS" -> generatePassword(request, out);
             case "LIST" ->
-                    out.bulkArray(
-                            access.accounts().all().stream().map(a -> a.user().line()).toList());
+                    out.writeBulkStringArray(
+                            access.accounts().all().stream()
+                                    .map(a -> a.user().toAclLine())
+                                    .toList());
             case "USERS" ->
-                    out.bulkArray(access.accounts().all().stream().map(Account::name).toList());
+                    out.writeBulkStringArray(
+                            access.accounts().all().stream().map(Account::name).toList());
             case "GETUSER" -> describe(access.accounts().find(request.text(2)), out);
             case "SETUSER" ->
                     runBlocking(
                             client,
                             () -> {
-                                access.change(request.text(2), rulesIn(request));
+                                access.setUser(request.text(2), rulesIn(request));
                                 return client::replyOk;
                             });
             case "DELUSER" ->
@@ -66,20 +71,20 @@ final class AclCommand extends EventLoopCommand {
                             client,
                             () -> {
                                 int deleted = delete(request, access);
-                                return () -> client.reply().integer(deleted);
+                                return () -> client.replyWriter().writeInteger(deleted);
                             });
             case "LOAD" ->
                     runBlocking(
                             client,
                             () -> {
-                                access.load();
+                                access.loadUsersFile();
                                 return client::replyOk;
                             });
             case "SAVE" ->
                     runBlocking(
                             client,
                             () -> {
-                                access.save();
+                                access.saveUsersFile();
                                 return client::replyOk;
                             });
             default -> throw unknownSubcommand(request);
@@ -88,22 +93,22 @@ final class AclCommand extends EventLoopCommand {
 
     private static void categories(Arguments request, AccessControl access, RespWriter out) {
         if (request.count() == 2) {
-            out.bulkArray(access.commands().categories());
+            out.writeBulkStringArray(access.commands().categories());
             return;
         }
-        Set<String> commands = access.commands().inCategory(request.text(2));
+        Set<String> commands = access.commands().commandsInCategory(request.text(2));
         if (commands == null) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR Unknown category '" + TextExcerpt.of(request.bytes(2)) + "'");
         }
-        out.bulkArray(commands);
+        out.writeBulkStringArray(commands);
     }
 
     private static void generatePassword(Arguments request, RespWriter out) {
         String text = request.count() == 2 ? "256" : request.text(2);
         int bits = text.matches("\\d{1,4}") ? Integer.parseInt(text) : 0;
         if (bits < 1 || bits > MAX_PASSWORD_BITS) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR ACL GENPASS argument must be the number of bits for the output password, a"
                             + " positive number up to "
                             + MAX_PASSWORD_BITS);
@@ -111,12 +116,12 @@ final class AclCommand extends EventLoopCommand {
         int digits = (bits + BITS_PER_DIGIT - 1) / BITS_PER_DIGIT;
         byte[] random = new byte[(digits + 1) / 2];
         RANDOM.nextBytes(random);
-        out.bulk(HexFormat.of().formatHex(random).substring(0, digits));
+        out.writeBulkString(HexFormat.of().formatHex(random).substring(0, digits));
     }
 
     private static void describe(@Nullable Account account, RespWriter out) {
         if (account == null) {
-            out.nullValue();
+            out.writeNull();
             return;
         }
         User user = account.user();
@@ -124,20 +129,20 @@ final class AclCommand extends EventLoopCommand {
         if (user.needsNoPassword()) {
             flags.add("nopass");
         }
-        out.mapHeader(6);
-        out.bulk("flags");
-        out.setHeader(flags.size());
-        flags.forEach(out::bulk);
-        out.bulk("passwords");
-        out.bulkArray(user.passwordTexts());
-        out.bulk("commands");
-        out.bulk(user.commandText());
-        out.bulk("keys");
-        out.bulk(user.streamText());
-        out.bulk("channels");
-        out.bulk(user.channelText());
-        out.bulk("selectors");
-        out.arrayHeader(0);
+        out.writeMapHeader(6);
+        out.writeBulkString("flags");
+        out.writeSetHeader(flags.size());
+        flags.forEach(out::writeBulkString);
+        out.writeBulkString("passwords");
+        out.writeBulkStringArray(user.passwordHashes());
+        out.writeBulkString("commands");
+        out.writeBulkString(user.commandAclRules());
+        out.writeBulkString("keys");
+        out.writeBulkString(user.streamAclRules());
+        out.writeBulkString("channels");
+        out.writeBulkString(user.channelAclRules());
+        out.writeBulkString("selectors");
+        out.writeArrayHeader(0);
     }
 
     private static List<byte[]> rulesIn(Arguments request) {
@@ -151,7 +156,7 @@ final class AclCommand extends EventLoopCommand {
     private static int delete(Arguments request, AccessControl access) throws AclRuleException {
         int deleted = 0;
         for (int i = 2; i < request.count(); i++) {
-            deleted += access.delete(request.text(i)) ? 1 : 0;
+            deleted += access.deleteUser(request.text(i)) ? 1 : 0;
         }
         return deleted;
     }
@@ -163,7 +168,7 @@ final class AclCommand extends EventLoopCommand {
 
     /** Runs a change off the event loop, because it blocks on hashing, disks and other nodes. */
     private static void runBlocking(CommandDispatcher client, UserUpdate change) {
-        client.async()
+        client.asyncCommand()
                 .beginBlocking(() -> {
                     try {
                         return change.run();

@@ -5,7 +5,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 
 /** {@code AUTH [user] password}: logs the client in. */
 final class AuthCommand extends EventLoopCommand {
@@ -21,13 +21,21 @@ final class AuthCommand extends EventLoopCommand {
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        boolean isOpen = client.frontEnd().access().accounts().everybody().user().isOpen();
+        boolean isOpen =
+                client.connectionServices()
+                        .access()
+                        .accounts()
+                        .defaultAccount()
+                        .user()
+                        .allowsPasswordlessLogin();
         if (request.count() == 2 && isOpen) {
-            throw new RefusedException(
-                    client.access().account() == null ? client.access().noLogin() : NO_PASSWORD);
+            throw new CommandRejectedException(
+                    client.permissions().account() == null
+                            ? client.permissions().authRequiredError()
+                            : NO_PASSWORD);
         }
         if (request.count() > 3) {
-            throw ArgumentCursor.wrongCount("auth");
+            throw ArgumentCursor.wrongArityError("auth");
         }
         String user = request.count() == 2 ? User.DEFAULT : request.text(1);
         ClientAuthenticator.of(client, user, request.bytes(request.count() - 1), client::replyOk);

@@ -2,7 +2,7 @@ package io.sierra.server.commands.server;
 
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.meta.BackupKind;
 import io.sierra.storage.meta.BackupTimestampFiles;
 import java.io.IOException;
@@ -24,7 +24,7 @@ final class BackupMonitoringSubcommands {
 
     static void done(Arguments request, CommandDispatcher client) {
         if (request.count() == 2) {
-            begin(client, times -> times.record(BackupKind.ADDRESS, Instant.now()));
+            begin(client, times -> times.recordSuccess(BackupKind.ADDRESS, Instant.now()));
             return;
         }
         Duration age = duration(request, 2, "age");
@@ -42,42 +42,41 @@ final class BackupMonitoringSubcommands {
             throws IOException {
         if (interval != null && interval.isPositive()) {
             times.recordInterval(interval);
-            times.record(BackupKind.CONTINUOUS, point);
-        } else if (times.last(BackupKind.CONTINUOUS).isPresent()) {
-            times.record(BackupKind.CONTINUOUS, point);
+            times.recordSuccess(BackupKind.CONTINUOUS, point);
+        } else if (times.lastBackupTime(BackupKind.CONTINUOUS).isPresent()) {
+            times.recordSuccess(BackupKind.CONTINUOUS, point);
         } else if (interval != null) {
-            times.record(BackupKind.ADDRESS, point);
+            times.recordSuccess(BackupKind.ADDRESS, point);
         } else {
-            times.record(point);
+            times.recordSuccess(point);
         }
     }
 
     static void expect(Arguments request, CommandDispatcher client) {
         BackupKind kind = kindIn(request);
-        begin(client, times -> times.expect(kind));
+        begin(client, times -> times.markExpected(kind));
     }
 
     static void retire(Arguments request, CommandDispatcher client) {
         BackupKind kind = kindIn(request);
-        begin(client, times -> times.retire(kind, Instant.now()));
+        begin(client, times -> times.markRetired(kind, Instant.now()));
     }
 
     private static BackupKind kindIn(Arguments request) {
         for (BackupKind kind : BackupKind.values()) {
-            if (request.is(2, kind.name())) {
+            if (request.isKeyword(2, kind.name())) {
                 return kind;
             }
         }
-        throw new RefusedException("INVALIDARG kind must be continuous, address or dir");
+        throw new CommandRejectedException("INVALIDARG kind must be continuous, address or dir");
     }
 
     private static Duration duration(Arguments request, int index, String name) {
-        return Duration.ofMillis(
-                BackupSnapshotCommand.number(request, index, name, Integer.MAX_VALUE));
+        return Duration.ofMillis(BackupCutCommand.number(request, index, name, Integer.MAX_VALUE));
     }
 
     private static void begin(CommandDispatcher client, Update update) {
-        client.async().beginBlocking(() -> apply(client, update));
+        client.asyncCommand().beginBlocking(() -> apply(client, update));
     }
 
     private static Runnable apply(CommandDispatcher client, Update update) {

@@ -7,7 +7,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.AsyncCommand;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.subscriptions.ClientSubscriptionManager;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.UserAccountStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -29,10 +29,10 @@ final class ClientAuthenticator {
 
     /** Authenticates the client and then runs {@code onSuccess}, or replies with an error. */
     static void of(CommandDispatcher client, String user, byte[] password, Runnable onSuccess) {
-        AccessControl access = client.frontEnd().access();
-        client.async()
+        AccessControl access = client.connectionServices().access();
+        client.asyncCommand()
                 .begin(work -> {
-                    if (access.areUsersKnown()) {
+                    if (access.areUsersLoaded()) {
                         check(client, user, password, onSuccess, work);
                         return;
                     }
@@ -40,8 +40,8 @@ final class ClientAuthenticator {
                         if (access.awaitUsers(AccessControl.PATIENCE_MILLIS)) {
                             check(client, user, password, onSuccess, work);
                         } else { // without the users, it is unknown whether a password is required
-                            work.goOn(() -> {
-                                throw new RefusedException(AccessControl.UNKNOWN_USERS);
+                            work.complete(() -> {
+                                throw new CommandRejectedException(AccessControl.UNKNOWN_USERS);
                             });
                         }
                     });
@@ -54,26 +54,26 @@ final class ClientAuthenticator {
             byte[] password,
             Runnable onSuccess,
             AsyncCommand.Run work) {
-        AccessControl access = client.frontEnd().access();
+        AccessControl access = client.connectionServices().access();
         boolean isConfirmed = access.areUsersConfirmed();
         Consumer<Outcome> onOutcome =
                 outcome -> {
                     if (isConfirmed || isOperator(outcome)) {
-                        work.goOn(() -> finish(client, user, outcome, onSuccess));
+                        work.complete(() -> finish(client, user, outcome, onSuccess));
                         return;
                     }
                     Thread.startVirtualThread(() -> {
-                        access.awaitConfirmation();
+                        access.awaitUserConfirmation();
                         if (access.areUsersConfirmed()) {
                             check(client, user, password, onSuccess, work);
                         } else {
-                            work.goOn(() -> {
-                                throw new RefusedException(new Failure.UnconfirmedUsers());
+                            work.complete(() -> {
+                                throw new CommandRejectedException(new Failure.UnconfirmedUsers());
                             });
                         }
                     });
                 };
-        access.logins().check(addressOf(client), user, password, onOutcome);
+        access.passwordVerifier().check(addressOf(client), user, password, onOutcome);
     }
 
     private static boolean isOperator(Outcome outcome) {
@@ -85,23 +85,26 @@ final class ClientAuthenticator {
             CommandDispatcher client, String user, Outcome outcome, Runnable onSuccess) {
         switch (outcome) {
             case Outcome.LoggedIn(var account) -> {
-                if (!client.access().accepts(account)) {
-                    throw new RefusedException(client.access().noLogin());
+                if (!client.permissions().mayLogInAs(account)) {
+                    throw new CommandRejectedException(client.permissions().authRequiredError());
                 }
-                if (client.access().logIn(account)) {
+                if (client.permissions().logIn(account)) {
                     boolean mayNotify =
-                            !client.async().isInTransaction(); // no pushes inside EXEC's reply
+                            !client.asyncCommand()
+                                    .isInTransaction(); // no pushes inside EXEC's reply
                     ClientSubscriptionManager.of(client).endAll(mayNotify ? OTHER_USER : null);
                 }
                 onSuccess.run();
             }
-            case Outcome.Refused() -> throw new RefusedException(wrongPassword(client, user));
-            case Outcome.TooMany() -> throw new RefusedException(TOO_MANY);
+            case Outcome.Rejected() ->
+                    throw new CommandRejectedException(wrongPassword(client, user));
+            case Outcome.TooMany() -> throw new CommandRejectedException(TOO_MANY);
         }
     }
 
     private static String wrongPassword(CommandDispatcher client, String user) {
-        return user.equals(User.DEFAULT) && client.frontEnd().access().isDefaultLocked()
+        return user.equals(User.DEFAULT)
+                        && client.connectionServices().access().isDefaultUserLocked()
                 ? "WRONGPASS " + UserAccountStream.NO_PASSWORD
                 : WRONG_PASSWORD;
     }

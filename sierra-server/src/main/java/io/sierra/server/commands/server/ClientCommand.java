@@ -9,7 +9,7 @@ import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.ClientSession;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -31,26 +31,26 @@ final class ClientCommand extends EventLoopCommand {
         switch (request.upperCaseText(1)) {
             case "SETNAME" -> {
                 requireName(request.text(2));
-                client.session().name(request.text(2));
+                client.session().setName(request.text(2));
                 client.replyOk();
             }
             case "GETNAME" -> getName(client);
-            case "ID" -> client.reply().integer(client.session().id());
+            case "ID" -> client.replyWriter().writeInteger(client.session().id());
             case "SETINFO" -> setInfo(request, client);
             case "INFO" -> {
                 ClientConnection self = client.connection();
-                client.reply()
-                        .verbatim(
+                client.replyWriter()
+                        .writeVerbatimString(
                                 describe(
                                         self,
                                         subscriptionsOf(self::equals, client),
-                                        client.frontEnd().metrics()));
+                                        client.connectionServices().metrics()));
             }
             case "LIST" -> list(request, client);
             case "KILL" -> kill(request, client);
             case "NO-EVICT", "NO-TOUCH" -> {
-                if (!request.is(2, "ON") && !request.is(2, "OFF")) {
-                    throw new RefusedException("ERR syntax error");
+                if (!request.isKeyword(2, "ON") && !request.isKeyword(2, "OFF")) {
+                    throw new CommandRejectedException("ERR syntax error");
                 }
                 client.replyOk();
             }
@@ -64,11 +64,11 @@ final class ClientCommand extends EventLoopCommand {
 
     private static void requireWord(String what, String value) {
         if (value.length() > MAX_NAME_LENGTH) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR " + what + " cannot have more than " + MAX_NAME_LENGTH + " characters.");
         }
         if (!value.chars().allMatch(c -> c >= '!' && c <= '~')) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR " + what + " cannot contain spaces, newlines or special characters.");
         }
     }
@@ -76,24 +76,24 @@ final class ClientCommand extends EventLoopCommand {
     private static void getName(CommandDispatcher client) {
         String name = client.session().name();
         if (name.isEmpty()) {
-            client.reply().nullValue();
+            client.replyWriter().writeNull();
         } else {
-            client.reply().bulk(name);
+            client.replyWriter().writeBulkString(name);
         }
     }
 
     private static void setInfo(Arguments request, CommandDispatcher client) {
         String value = request.text(3);
-        boolean isName = request.is(2, "LIB-NAME");
-        if (!isName && !request.is(2, "LIB-VER")) {
-            throw new RefusedException(
+        boolean isName = request.isKeyword(2, "LIB-NAME");
+        if (!isName && !request.isKeyword(2, "LIB-VER")) {
+            throw new CommandRejectedException(
                     "ERR Unrecognized option '" + TextExcerpt.of(request.bytes(2)) + "'");
         }
         requireWord(isName ? "lib-name" : "lib-ver", value);
         if (isName) {
-            client.session().libraryName(value);
+            client.session().setLibraryName(value);
         } else {
-            client.session().libraryVersion(value);
+            client.session().setLibraryVersion(value);
         }
         client.replyOk();
     }
@@ -102,21 +102,24 @@ final class ClientCommand extends EventLoopCommand {
         ClientFilter filter = filterOf(request, client);
         Map<ClientConnection, LongSummaryStatistics> subscriptions =
                 subscriptionsOf(_ -> true, client);
-        client.reply()
-                .verbatim(
+        client.replyWriter()
+                .writeVerbatimString(
                         matching(filter, client)
                                 .sorted(Comparator.comparingLong(c -> c.session().id()))
                                 .map(target ->
                                         describe(
-                                                target, subscriptions, client.frontEnd().metrics()))
+                                                target,
+                                                subscriptions,
+                                                client.connectionServices().metrics()))
                                 .collect(Collectors.joining()));
     }
 
     private static ClientFilter filterOf(Arguments request, CommandDispatcher client) {
-        ClientFilter filter = new ClientFilter(request, client.frontEnd().access().accounts());
+        ClientFilter filter =
+                new ClientFilter(request, client.connectionServices().access().accounts());
         String problem = filter.problem();
         if (problem != null) {
-            throw new RefusedException(problem);
+            throw new CommandRejectedException(problem);
         }
         return filter;
     }
@@ -133,17 +136,18 @@ final class ClientCommand extends EventLoopCommand {
                 matching(filter, client)
                         .filter(target -> !skipsMe || target != client.connection())
                         .toList();
-        client.reply().integer(killed.size());
+        client.replyWriter().writeInteger(killed.size());
         killed.forEach(target -> end(target, client));
     }
 
     private static void killByAddress(String address, CommandDispatcher client) {
         ClientConnection found =
-                client.frontEnd().connections().values().stream()
+                client.connectionServices().connections().values().stream()
                         .filter(target ->
-                                ClientConnection.textOf(target.remoteAddress()).equals(address))
+                                ClientConnection.formatAddress(target.remoteAddress())
+                                        .equals(address))
                         .findFirst()
-                        .orElseThrow(() -> new RefusedException("ERR No such client"));
+                        .orElseThrow(() -> new CommandRejectedException("ERR No such client"));
         client.replyOk();
         end(found, client);
     }
@@ -159,7 +163,7 @@ final class ClientCommand extends EventLoopCommand {
 
     private static Stream<ClientConnection> matching(
             ClientFilter filter, CommandDispatcher client) {
-        return client.frontEnd().connections().values().stream().filter(filter::matches);
+        return client.connectionServices().connections().values().stream().filter(filter::matches);
     }
 
     /** Returns each connection's number of subscriptions (count) and of events sent (sum). */
@@ -180,22 +184,22 @@ final class ClientCommand extends EventLoopCommand {
             ServerMetrics metrics) {
         ClientSession session = client.session();
         String flags =
-                (session.listens() ? "P" : "") + (metrics.isBlocked(session.id()) ? "b" : "");
+                (session.isSubscribed() ? "P" : "") + (metrics.isBlocked(session.id()) ? "b" : "");
         LongSummaryStatistics sent =
                 subscriptions.getOrDefault(client, new LongSummaryStatistics());
         return ("id=" + session.id())
-                + (" addr=" + ClientConnection.textOf(client.remoteAddress()))
-                + (" laddr=" + ClientConnection.textOf(client.localAddress()))
+                + (" addr=" + ClientConnection.formatAddress(client.remoteAddress()))
+                + (" laddr=" + ClientConnection.formatAddress(client.localAddress()))
                 + (" fd=0 name=" + session.name())
                 + (" age=" + session.ageSeconds())
                 + (" idle=" + session.idleSeconds())
                 + (" flags=" + (flags.isEmpty() ? "N" : flags))
-                + (" db=0 sub=" + session.channels() + " psub=" + session.patterns())
+                + (" db=0 sub=" + session.channelCount() + " psub=" + session.patternCount())
                 + (" ssub=0 multi=" + session.queuedCommands())
                 + " qbuf=0 qbuf-free=0 argv-mem=0"
                 + " multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r"
                 + (" cmd=" + session.lastCommand())
-                + (" user=" + client.access().userName())
+                + (" user=" + client.permissions().userName())
                 + (" subscriptions=" + sent.getCount())
                 + (" sent-events=" + sent.getSum())
                 + (" redir=-1 resp=" + session.version().number())

@@ -61,9 +61,11 @@ final class ClientFilter {
             case "TYPE" -> takeType(value.toLowerCase(Locale.ROOT));
             case "USER" -> takeUser(value);
             case "ADDR" ->
-                    conditions.add(c -> ClientConnection.textOf(c.remoteAddress()).equals(value));
+                    conditions.add(
+                            c -> ClientConnection.formatAddress(c.remoteAddress()).equals(value));
             case "LADDR" ->
-                    conditions.add(c -> ClientConnection.textOf(c.localAddress()).equals(value));
+                    conditions.add(
+                            c -> ClientConnection.formatAddress(c.localAddress()).equals(value));
             case "MAXAGE" -> takeAge(value);
             case "SKIPME" -> takeSkipMe(value.toLowerCase(Locale.ROOT));
             default -> reject(SYNTAX);
@@ -87,8 +89,8 @@ final class ClientFilter {
 
     private void takeType(String type) {
         switch (type) {
-            case "normal" -> conditions.add(client -> !client.session().listens());
-            case "pubsub" -> conditions.add(client -> client.session().listens());
+            case "normal" -> conditions.add(client -> !client.session().isSubscribed());
+            case "pubsub" -> conditions.add(client -> client.session().isSubscribed());
             case "master", "replica", "slave" -> conditions.add(_ -> false);
             default -> reject("ERR Unknown client type '" + TextExcerpt.of(type) + "'");
         }
@@ -98,7 +100,7 @@ final class ClientFilter {
         if (accounts.find(name) == null) {
             reject("ERR No such user '" + TextExcerpt.of(name) + "'");
         }
-        conditions.add(client -> client.access().userName().equals(name));
+        conditions.add(client -> client.permissions().userName().equals(name));
     }
 
     private void takeAge(String seconds) {

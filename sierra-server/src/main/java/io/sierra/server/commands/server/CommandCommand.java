@@ -5,7 +5,7 @@ import io.sierra.server.commands.CommandEntry;
 import io.sierra.server.commands.CommandMetadataReplies;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,15 +18,15 @@ final class CommandCommand extends EventLoopCommand {
     protected void answer(Arguments request, CommandDispatcher client) {
         CommandMetadataReplies replies = new CommandMetadataReplies(client.commands().table());
         if (request.count() == 1) {
-            replies.commands(client.reply());
+            replies.writeAllCommands(client.replyWriter());
             return;
         }
         switch (request.upperCaseText(1)) {
-            case "COUNT" -> replies.count(client.reply());
-            case "LIST" -> replies.list(client.reply());
-            case "INFO" -> replies.info(names(request), client.reply());
-            case "DOCS" -> replies.docs(names(request), client.reply());
-            case "GETKEYS" -> getKeys(request.from(2), client);
+            case "COUNT" -> replies.writeCount(client.replyWriter());
+            case "LIST" -> replies.writeList(client.replyWriter());
+            case "INFO" -> replies.writeInfo(names(request), client.replyWriter());
+            case "DOCS" -> replies.writeDocs(names(request), client.replyWriter());
+            case "GETKEYS" -> getKeys(request.sliceFrom(2), client);
             default -> throw unknownSubcommand(request);
         }
     }
@@ -34,27 +34,29 @@ final class CommandCommand extends EventLoopCommand {
     private static void getKeys(Arguments inner, CommandDispatcher client) {
         CommandEntry command = client.commands().find(inner.bytes(0));
         if (command == null) {
-            throw new RefusedException("ERR Invalid command specified");
+            throw new CommandRejectedException("ERR Invalid command specified");
         }
-        if (!command.acceptsCount(inner)) {
-            throw new RefusedException("ERR Invalid number of arguments specified for command");
+        if (!command.hasValidArity(inner)) {
+            throw new CommandRejectedException(
+                    "ERR Invalid number of arguments specified for command");
         }
         List<byte[]> keys =
                 client.commands()
-                        .keysIn(command, inner, client)
+                        .extractKeys(command, inner, client)
                         .orElseThrow(() ->
-                                new RefusedException(
+                                new CommandRejectedException(
                                         "ERR Invalid arguments specified for command"));
         if (keys.isEmpty()) {
-            throw new RefusedException("ERR The command has no key arguments");
+            throw new CommandRejectedException("ERR The command has no key arguments");
         }
-        client.reply().arrayHeader(keys.size());
-        keys.forEach(client.reply()::bulk);
+        client.replyWriter().writeArrayHeader(keys.size());
+        keys.forEach(client.replyWriter()::writeBulkString);
     }
 
     private static List<String> names(Arguments request) {
         if (request.count() - 2 > MAX_NAMES) {
-            throw new RefusedException("ERR at most " + MAX_NAMES + " command names are allowed");
+            throw new CommandRejectedException(
+                    "ERR at most " + MAX_NAMES + " command names are allowed");
         }
         List<String> names = new ArrayList<>();
         for (int i = 2; i < request.count(); i++) {

@@ -8,7 +8,7 @@ import io.sierra.server.connection.ConnectionServices;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.info.SlowLog;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.text.GlobPattern;
 import java.util.LinkedHashMap;
@@ -34,7 +34,7 @@ final class ConfigCommand extends EventLoopCommand {
             case "GET" -> get(request, client);
             case "SET" -> set(request, client);
             case "RESETSTAT" -> {
-                client.frontEnd().metrics().reset();
+                client.connectionServices().metrics().reset();
                 client.replyOk();
             }
             default -> throw unknownSubcommand(request);
@@ -47,7 +47,7 @@ final class ConfigCommand extends EventLoopCommand {
         for (int i = 2; i < request.count(); i++) {
             String text = request.text(i);
             length += Math.max(1, text.length());
-            GlobArgumentParser.requireLength(length);
+            GlobArgumentParser.checkTotalLength(length);
             GlobPattern pattern = GlobPattern.of(text.toLowerCase(Locale.ROOT));
             settings(client)
                     .forEach((name, value) -> {
@@ -56,11 +56,11 @@ final class ConfigCommand extends EventLoopCommand {
                         }
                     });
         }
-        RespWriter out = client.reply();
-        out.mapHeader(found.size());
+        RespWriter out = client.replyWriter();
+        out.writeMapHeader(found.size());
         found.forEach((name, value) -> {
-            out.bulk(name);
-            out.bulk(value);
+            out.writeBulkString(name);
+            out.writeBulkString(value);
         });
     }
 
@@ -72,17 +72,17 @@ final class ConfigCommand extends EventLoopCommand {
             String name = REDIS_NAMES.getOrDefault(key, key);
             String value = i + 1 < request.count() ? request.text(i + 1) : "";
             if (client.commands().settings().byKey().containsKey(name)) {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         "ERR CONFIG SET failed (possibly related to argument '%s') - can't set immutable config: change the configuration and restart the server"
                                 .formatted(request.text(i)));
             }
             String problem = problemWith(name, value, TextExcerpt.of(request.bytes(i)));
             if (problem != null) {
-                throw new RefusedException(problem);
+                throw new CommandRejectedException(problem);
             }
             values.put(name, Long.parseLong(value));
         }
-        values.forEach((name, value) -> set(name, value, client.frontEnd().slowLog()));
+        values.forEach((name, value) -> set(name, value, client.connectionServices().slowLog()));
         client.replyOk();
     }
 
@@ -108,14 +108,14 @@ final class ConfigCommand extends EventLoopCommand {
 
     private static void set(String name, long value, SlowLog log) {
         if (name.equals(SLOWER_THAN)) {
-            log.slowerThanMicros(value);
+            log.setSlowerThanMicros(value);
         } else {
-            log.maxLength((int) value);
+            log.setMaxLength((int) value);
         }
     }
 
     private static Map<String, String> settings(CommandDispatcher client) {
-        ConnectionServices frontEnd = client.frontEnd();
+        ConnectionServices frontEnd = client.connectionServices();
         FrontEndOptions options = frontEnd.options();
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("databases", "1");

@@ -8,6 +8,6 @@ import io.sierra.server.resp.Arguments;
 final class EchoCommand extends EventLoopCommand {
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        client.reply().bulk(request.bytes(1));
+        client.replyWriter().writeBulkString(request.bytes(1));
     }
 }

@@ -9,14 +9,14 @@ import io.sierra.server.connection.Request;
 /** {@code EXEC}: executes the commands queued since MULTI. */
 final class ExecCommand implements ServerCommand {
     @Override
-    public boolean isNeverQueued() {
+    public boolean runsImmediatelyInTransaction() {
         return true;
     }
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         Transaction transaction = client.transaction();
-        return new Request.Now(transaction::execute, transaction::mustWait);
+        return new Request.Now(transaction::execute, transaction::mustWaitForEarlierRequests);
     }
 }

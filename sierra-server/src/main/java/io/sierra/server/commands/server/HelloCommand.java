@@ -10,7 +10,7 @@ import io.sierra.server.commands.subscriptions.ClientSubscriptionManager;
 import io.sierra.server.connection.ClientSession;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import java.util.Objects;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** {@code HELLO [2|3] [AUTH user password] [SETNAME name]}. A rejected HELLO changes nothing. */
 final class HelloCommand extends EventLoopCommand {
     @Override
-    public String insteadInTransaction() {
+    public String transactionRejectionHint() {
         return ""; // HELLO could change the protocol in the middle of EXEC's reply
     }
 
@@ -40,15 +40,15 @@ final class HelloCommand extends EventLoopCommand {
         String name = null;
         int user = 0;
         for (int i = 2; i < request.count(); i++) {
-            if (request.is(i, "AUTH") && i + 2 < request.count()) {
+            if (request.isKeyword(i, "AUTH") && i + 2 < request.count()) {
                 user = i + 1;
                 i += 2;
-            } else if (request.is(i, "SETNAME") && i + 1 < request.count()) {
+            } else if (request.isKeyword(i, "SETNAME") && i + 1 < request.count()) {
                 i++;
                 name = request.text(i);
                 ClientCommand.requireName(name);
             } else {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         "ERR Syntax error in HELLO option '"
                                 + TextExcerpt.of(request.bytes(i))
                                 + "'");
@@ -58,7 +58,7 @@ final class HelloCommand extends EventLoopCommand {
                 ClientSubscriptionManager.of(client).count() > 0
                         || ClientPubSubSubscriptions.of(client).count() > 0;
         if (hasSubscriptions && version != client.session().version()) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR the protocol cannot be changed while there are subscriptions: unsubscribe"
                             + " first, or use another connection");
         }
@@ -73,28 +73,29 @@ final class HelloCommand extends EventLoopCommand {
     }
 
     private static void requireLogin(CommandDispatcher client) {
-        if (client.access().needsLogin()) {
-            throw new RefusedException(client.access().noLoginWithHello());
+        if (client.permissions().needsLogin()) {
+            throw new CommandRejectedException(client.permissions().helloAuthRequiredError());
         }
     }
 
     private static RespVersion versionOf(Arguments request) {
         String version = request.text(1);
         if (!version.matches("[+-]?\\d{1,18}")) {
-            throw new RefusedException("ERR Protocol version is not an integer or out of range");
+            throw new CommandRejectedException(
+                    "ERR Protocol version is not an integer or out of range");
         }
         return switch (version.replace("+", "").replaceFirst("^0+", "")) {
             case "2" -> RespVersion.RESP2;
             case "3" -> RespVersion.RESP3;
-            default -> throw new RefusedException("NOPROTO unsupported protocol version");
+            default -> throw new CommandRejectedException("NOPROTO unsupported protocol version");
         };
     }
 
     private static void applyAndReply(
             CommandDispatcher client, RespVersion version, @Nullable String name) {
-        client.session().negotiate(version);
+        client.session().setProtocolVersion(version);
         if (name != null) {
-            client.session().name(name);
+            client.session().setName(name);
         }
         writeReply(client);
     }
@@ -103,34 +104,34 @@ final class HelloCommand extends EventLoopCommand {
     private static void writeReply(CommandDispatcher client) {
         ClientSession session = client.session();
         session.onHello();
-        RespWriter out = client.reply();
+        RespWriter out = client.replyWriter();
         Cluster cluster = client.node().cluster();
-        out.mapHeader(cluster == null ? 9 : 12);
-        out.bulk("server");
-        out.bulk("sierradb");
-        out.bulk("version");
-        out.bulk(ServerFacts.WIRE_VERSION);
-        out.bulk("proto");
-        out.integer(session.version().number());
-        out.bulk("id");
-        out.integer(session.id());
-        out.bulk("mode");
-        out.bulk("standalone");
-        out.bulk("role");
-        out.bulk("master");
-        out.bulk("modules");
-        out.arrayHeader(0);
-        out.bulk("peer_id");
-        out.bulk(client.frontEnd().options().peerId());
-        out.bulk("num_partitions");
-        out.integer(client.node().partitioning().partitionCount());
+        out.writeMapHeader(cluster == null ? 9 : 12);
+        out.writeBulkString("server");
+        out.writeBulkString("sierradb");
+        out.writeBulkString("version");
+        out.writeBulkString(ServerFacts.WIRE_VERSION);
+        out.writeBulkString("proto");
+        out.writeInteger(session.version().number());
+        out.writeBulkString("id");
+        out.writeInteger(session.id());
+        out.writeBulkString("mode");
+        out.writeBulkString("standalone");
+        out.writeBulkString("role");
+        out.writeBulkString("master");
+        out.writeBulkString("modules");
+        out.writeArrayHeader(0);
+        out.writeBulkString("peer_id");
+        out.writeBulkString(client.connectionServices().options().peerId());
+        out.writeBulkString("num_partitions");
+        out.writeInteger(client.node().partitioning().partitionCount());
         if (cluster != null) {
-            out.bulk("node");
-            out.integer(cluster.nodeIndex());
-            out.bulk("cluster_id");
-            out.bulk(clusterIdOf(client.node()));
-            out.bulk("reads");
-            out.bulk(session.readsLocally() ? "local" : "current");
+            out.writeBulkString("node");
+            out.writeInteger(cluster.nodeIndex());
+            out.writeBulkString("cluster_id");
+            out.writeBulkString(clusterIdOf(client.node()));
+            out.writeBulkString("reads");
+            out.writeBulkString(session.readsLocally() ? "local" : "current");
         }
     }
 

@@ -6,7 +6,7 @@ import io.sierra.protocol.id.NodeProof;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 
 /**
  * {@code EIDENTIFY <challenge>}: returns a {@link NodeProof}, so that a client can check a
@@ -19,16 +19,19 @@ final class IdentifyCommand extends EventLoopCommand {
     protected void answer(Arguments request, CommandDispatcher client) {
         byte[] challenge = request.bytes(1);
         if (challenge.length == 0 || challenge.length > MAX_CHALLENGE_BYTES) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR the challenge must have 1 to " + MAX_CHALLENGE_BYTES + " bytes");
         }
         Node node = client.node();
         Cluster cluster = node.cluster();
         String clusterId = HelloCommand.clusterIdOf(node);
         if (cluster == null || clusterId.isEmpty()) {
-            throw new RefusedException("ERR this server is not an active member of a cluster");
+            throw new CommandRejectedException(
+                    "ERR this server is not an active member of a cluster");
         }
         long startMillis = cluster.topology().startedAtMillis();
-        client.reply().bulk(NodeProof.of(clusterId, cluster.nodeIndex(), startMillis, challenge));
+        client.replyWriter()
+                .writeBulkString(
+                        NodeProof.of(clusterId, cluster.nodeIndex(), startMillis, challenge));
     }
 }

@@ -15,33 +15,37 @@ final class InfoCommand extends EventLoopCommand {
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        if (request.count() == 2 && request.is(1, "CACHE")) {
-            cache(client.reply());
+        if (request.count() == 2 && request.isKeyword(1, "CACHE")) {
+            cache(client.replyWriter());
             return;
         }
         List<String> sections = new ArrayList<>();
         for (int i = 1; i < request.count(); i++) {
             sections.add(request.text(i));
         }
-        InfoReplyBuilder info = client.commands().info();
+        InfoReplyBuilder info = client.commands().infoReplyBuilder();
         Runnable answer =
                 () ->
-                        client.reply()
-                                .verbatim(info.text(sections, client.access().seesEveryStream()));
-        if (client.async().isInTransaction()) {
+                        client.replyWriter()
+                                .writeVerbatimString(
+                                        info.build(
+                                                sections,
+                                                client.permissions().mayReadAllStreams()));
+        if (client.asyncCommand().isInTransaction()) {
             answer.run();
         } else {
-            client.async().begin(work -> info.prepare(sections, () -> work.goOn(answer)));
+            client.asyncCommand()
+                    .begin(work -> info.refreshSections(sections, () -> work.complete(answer)));
         }
     }
 
     /** Writes zeros, for tools that expect this reply. This server uses only the page cache. */
     private static void cache(RespWriter out) {
-        out.mapHeader(8);
+        out.writeMapHeader(8);
         entry("hits", 0, out);
         entry("misses", 0, out);
-        out.bulk("hit_ratio");
-        out.number(0);
+        out.writeBulkString("hit_ratio");
+        out.writeDouble(0);
         entry("entries", 0, out);
         entry("memory_bytes", 0, out);
         entry("max_bytes", 0, out);
@@ -50,7 +54,7 @@ final class InfoCommand extends EventLoopCommand {
     }
 
     private static void entry(String key, long value, RespWriter out) {
-        out.bulk(key);
-        out.integer(value);
+        out.writeBulkString(key);
+        out.writeInteger(value);
     }
 }

@@ -4,7 +4,7 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.info.CommandLatencies;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import java.util.HashSet;
 import java.util.Locale;
@@ -22,9 +22,9 @@ final class LatencyCommand extends EventLoopCommand {
     protected void answer(Arguments request, CommandDispatcher client) {
         switch (request.upperCaseText(1)) {
             case "HISTOGRAM" -> histogram(request, client);
-            case "LATEST", "HISTORY" -> client.reply().arrayHeader(0);
-            case "RESET" -> client.reply().integer(0);
-            case "DOCTOR", "GRAPH" -> throw new RefusedException(NO_MONITOR);
+            case "LATEST", "HISTORY" -> client.replyWriter().writeArrayHeader(0);
+            case "RESET" -> client.replyWriter().writeInteger(0);
+            case "DOCTOR", "GRAPH" -> throw new CommandRejectedException(NO_MONITOR);
             default -> throw unknownSubcommand(request);
         }
     }
@@ -32,7 +32,7 @@ final class LatencyCommand extends EventLoopCommand {
     /** {@code HISTOGRAM [command …]}: latencies of the named commands, or of all used commands. */
     private static void histogram(Arguments request, CommandDispatcher client) {
         Map<String, CommandLatencies> wanted =
-                new TreeMap<>(client.frontEnd().metrics().latencies());
+                new TreeMap<>(client.connectionServices().metrics().latencies());
         if (request.count() > 2) {
             Set<String> names = new HashSet<>();
             for (int i = 2; i < request.count(); i++) {
@@ -40,20 +40,20 @@ final class LatencyCommand extends EventLoopCommand {
             }
             wanted.keySet().retainAll(names);
         }
-        RespWriter out = client.reply();
-        out.mapHeader(wanted.size());
+        RespWriter out = client.replyWriter();
+        out.writeMapHeader(wanted.size());
         wanted.forEach((name, latencies) -> {
-            out.bulk(name);
-            out.mapHeader(2);
-            out.bulk("calls");
-            out.integer(latencies.calls());
-            out.bulk("histogram_usec");
-            out.mapHeader(latencies.upToMicros().size());
+            out.writeBulkString(name);
+            out.writeMapHeader(2);
+            out.writeBulkString("calls");
+            out.writeInteger(latencies.calls());
+            out.writeBulkString("histogram_usec");
+            out.writeMapHeader(latencies.upToMicros().size());
             latencies
                     .upToMicros()
                     .forEach((micros, count) -> {
-                        out.integer(micros);
-                        out.integer(count);
+                        out.writeInteger(micros);
+                        out.writeInteger(count);
                     });
         });
     }

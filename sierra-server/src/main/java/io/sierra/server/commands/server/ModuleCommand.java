@@ -8,9 +8,9 @@ import io.sierra.server.resp.Arguments;
 final class ModuleCommand extends EventLoopCommand {
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        if (!request.is(1, "LIST")) {
+        if (!request.isKeyword(1, "LIST")) {
             throw unknownSubcommand(request);
         }
-        client.reply().arrayHeader(0);
+        client.replyWriter().writeArrayHeader(0);
     }
 }

@@ -7,7 +7,7 @@ import io.sierra.server.resp.Arguments;
 /** {@code MULTI}: begins a transaction. */
 final class MultiCommand extends EventLoopCommand {
     @Override
-    public boolean isNeverQueued() {
+    public boolean runsImmediatelyInTransaction() {
         return true;
     }
 

@@ -7,7 +7,7 @@ import io.sierra.cluster.status.QuorumRecoveryRequest;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -26,13 +26,13 @@ final class PartitionRecoveryCommand extends EventLoopCommand {
     protected void answer(Arguments request, CommandDispatcher client) {
         boolean isDryRun = request.text(1).equalsIgnoreCase("PLAN");
         if (!isDryRun && !request.text(1).equalsIgnoreCase("APPLY")) {
-            throw new RefusedException("ERR the first argument must be PLAN or APPLY");
+            throw new CommandRejectedException("ERR the first argument must be PLAN or APPLY");
         }
         Set<Integer> lost = new HashSet<>();
         for (int i = 2; i < request.count(); i++) {
             String node = request.text(i);
             if (!node.matches("\\d{1,4}") || Integer.parseInt(node) >= ElectionTerms.MAX_NODES) {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         "ERR a lost node must be a node index from 0 to "
                                 + (ElectionTerms.MAX_NODES - 1));
             }
@@ -40,14 +40,14 @@ final class PartitionRecoveryCommand extends EventLoopCommand {
         }
         Cluster cluster = client.node().cluster();
         if (cluster == null) {
-            throw new RefusedException("ERR this node is not part of a cluster");
+            throw new CommandRejectedException("ERR this node is not part of a cluster");
         }
-        client.async()
+        client.asyncCommand()
                 .beginBlocking(() ->
                         recover(
                                 cluster,
                                 new QuorumRecoveryRequest(
-                                        lost, isDryRun, client.commands().groups()::onLoss),
+                                        lost, isDryRun, client.commands().groups()::onDataLoss),
                                 client));
     }
 
@@ -67,16 +67,16 @@ final class PartitionRecoveryCommand extends EventLoopCommand {
     }
 
     private static void reply(List<QuorumRecoveryOutcome> outcomes, CommandDispatcher client) {
-        var out = client.connection().reply();
-        out.arrayHeader(outcomes.size());
+        var out = client.connection().replyWriter();
+        out.writeArrayHeader(outcomes.size());
         for (QuorumRecoveryOutcome outcome : outcomes) {
-            out.mapHeader(3);
-            out.bulk("partition_id");
-            out.integer(outcome.partitionId());
-            out.bulk("action");
-            out.bulk(outcome.action().name().toLowerCase(Locale.ROOT));
-            out.bulk("detail");
-            out.bulk(outcome.detail());
+            out.writeMapHeader(3);
+            out.writeBulkString("partition_id");
+            out.writeInteger(outcome.partitionId());
+            out.writeBulkString("action");
+            out.writeBulkString(outcome.action().name().toLowerCase(Locale.ROOT));
+            out.writeBulkString("detail");
+            out.writeBulkString(outcome.detail());
         }
     }
 }

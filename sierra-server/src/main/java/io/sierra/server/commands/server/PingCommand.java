@@ -10,24 +10,25 @@ import io.sierra.server.resp.RespWriter;
 /** {@code PING [text]}, for the cases that the connection's fast path does not handle. */
 final class PingCommand extends EventLoopCommand {
     @Override
-    public boolean goesWithMessages() {
+    public boolean isAllowedInSubscriberMode() {
         return true;
     }
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
         if (request.count() > 2) {
-            throw ArgumentCursor.wrongCount("ping");
+            throw ArgumentCursor.wrongArityError("ping");
         }
-        RespWriter out = client.reply();
-        if (ClientPubSubSubscriptions.of(client).isRestricted()) { // subscriber mode needs an array
-            out.arrayHeader(2);
-            out.bulk("pong");
-            out.bulk(request.count() == 1 ? new byte[] {} : request.bytes(1));
+        RespWriter out = client.replyWriter();
+        if (ClientPubSubSubscriptions.of(client)
+                .isInSubscriberMode()) { // subscriber mode needs an array
+            out.writeArrayHeader(2);
+            out.writeBulkString("pong");
+            out.writeBulkString(request.count() == 1 ? new byte[] {} : request.bytes(1));
         } else if (request.count() == 1) {
-            out.simple("PONG");
+            out.writeSimpleString("PONG");
         } else {
-            out.bulk(request.bytes(1));
+            out.writeBulkString(request.bytes(1));
         }
     }
 }

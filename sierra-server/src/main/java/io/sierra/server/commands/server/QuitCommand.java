@@ -7,12 +7,12 @@ import io.sierra.server.resp.Arguments;
 /** {@code QUIT}: closes the connection after the reply. */
 final class QuitCommand extends EventLoopCommand {
     @Override
-    public boolean isNeverQueued() {
+    public boolean runsImmediatelyInTransaction() {
         return true;
     }
 
     @Override
-    public boolean goesWithMessages() {
+    public boolean isAllowedInSubscriberMode() {
         return true;
     }
 

@@ -7,13 +7,13 @@ import io.sierra.server.resp.Arguments;
 /** {@code READONLY} and {@code READWRITE}: select local or current reads for the connection. */
 final class ReadModeCommand extends EventLoopCommand {
     @Override
-    public String insteadInTransaction() {
+    public String transactionRejectionHint() {
         return "; send it before MULTI";
     }
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        client.session().readsLocally(request.is(0, "READONLY"));
+        client.session().setReadsLocally(request.isKeyword(0, "READONLY"));
         client.replyOk();
     }
 }

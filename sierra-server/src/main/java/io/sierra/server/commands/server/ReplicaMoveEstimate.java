@@ -42,8 +42,8 @@ record ReplicaMoveEstimate(int replicas, long bytes) {
 
     private static long sizeOf(int partitionId, EventReader reader) throws IOException {
         long watermark = reader.watermark(partitionId);
-        SequenceJumps jumps = reader.jumps(partitionId);
-        long events = jumps.countBefore(watermark);
+        SequenceJumps jumps = reader.sequenceJumps(partitionId);
+        long events = jumps.countSequencesBefore(watermark);
         long stride = Math.max(EVENTS_PER_SAMPLE, Math.ceilDiv(events, SAMPLES));
         long total = 0;
         for (long first = 0; first < events; first += stride) {
@@ -53,8 +53,8 @@ record ReplicaMoveEstimate(int replicas, long bytes) {
             var _ =
                     reader.scanPartition(
                             partitionId,
-                            jumps.sequenceAt(first),
-                            jumps.sequenceAt(first + sampled - 1),
+                            jumps.nthSequence(first),
+                            jumps.nthSequence(first + sampled - 1),
                             sampled,
                             watermark,
                             event -> {

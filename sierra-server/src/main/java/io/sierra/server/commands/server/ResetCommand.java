@@ -9,12 +9,12 @@ import io.sierra.server.resp.Arguments;
 /** {@code RESET}: restores the connection's initial state. */
 final class ResetCommand extends EventLoopCommand {
     @Override
-    public boolean isNeverQueued() {
+    public boolean runsImmediatelyInTransaction() {
         return true;
     }
 
     @Override
-    public boolean goesWithMessages() {
+    public boolean isAllowedInSubscriberMode() {
         return true;
     }
 
@@ -22,9 +22,9 @@ final class ResetCommand extends EventLoopCommand {
     protected void answer(Arguments request, CommandDispatcher client) {
         ClientSubscriptionManager.of(client).endAll(null);
         ClientPubSubSubscriptions.of(client).clear();
-        client.transaction().drop();
+        client.transaction().discard();
         client.session().reset();
-        client.access().begin();
-        client.reply().simple("RESET");
+        client.permissions().resetLogin();
+        client.replyWriter().writeSimpleString("RESET");
     }
 }

@@ -8,7 +8,7 @@ import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.info.ClusterInfoSection;
 import io.sierra.server.info.ZoneFailureTolerance;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
 import java.util.stream.Collectors;
@@ -33,19 +33,19 @@ final class ResizeCommand extends EventLoopCommand {
         Change change = changeIn(request);
         int end = change instanceof Change.Removal ? 3 : 2;
         boolean isDryRun = request.count() > end;
-        if (isDryRun && (request.count() > end + 1 || !request.is(end, "DRYRUN"))) {
-            throw new RefusedException(
+        if (isDryRun && (request.count() > end + 1 || !request.isKeyword(end, "DRYRUN"))) {
+            throw new CommandRejectedException(
                     "ERR syntax error: only DRYRUN may follow "
                             + (change instanceof Change.Cells ? "CELLS" : "the number"));
         }
-        client.async().beginBlocking(() -> run(change, isDryRun, client));
+        client.asyncCommand().beginBlocking(() -> run(change, isDryRun, client));
     }
 
     private static Change changeIn(Arguments request) {
-        if (request.is(1, "CELLS")) {
+        if (request.isKeyword(1, "CELLS")) {
             return new Change.Cells();
         }
-        if (request.is(1, "REMOVE")) {
+        if (request.isKeyword(1, "REMOVE")) {
             return new Change.Removal(
                     numberAt(request, 2, "ERR the node index must be an integer, 0 or more"));
         }
@@ -55,7 +55,7 @@ final class ResizeCommand extends EventLoopCommand {
 
     private static int numberAt(Arguments request, int position, String error) {
         if (position >= request.count() || !request.text(position).matches("\\d{1,9}")) {
-            throw new RefusedException(error);
+            throw new CommandRejectedException(error);
         }
         return Integer.parseInt(request.text(position));
     }
@@ -73,7 +73,7 @@ final class ResizeCommand extends EventLoopCommand {
             switch (change) {
                 case Change.Resize(int nodeCount) -> cluster.resize(nodeCount);
                 case Change.Removal(int node) -> cluster.topology().remove(node);
-                case Change.Cells _ -> cluster.topology().moveIntoCells();
+                case Change.Cells _ -> cluster.topology().migrateToCells();
             }
             return client::replyOk;
         } catch (IllegalArgumentException e) {
@@ -87,7 +87,7 @@ final class ResizeCommand extends EventLoopCommand {
         return switch (change) {
             case Change.Resize(int nodeCount) -> admin.planResize(nodeCount);
             case Change.Removal(int node) -> admin.planRemoval(node);
-            case Change.Cells _ -> admin.planCells();
+            case Change.Cells _ -> admin.planCellMigration();
         };
     }
 
@@ -98,7 +98,7 @@ final class ResizeCommand extends EventLoopCommand {
         Topology.checkNodeCount(nodeCount);
         return new IllegalArgumentException(
                 "this is a single-node server: to form a cluster, restart it with --node-index 0"
-                    + " --node-count "
+                        + " --node-count "
                         + nodeCount);
     }
 
@@ -115,20 +115,20 @@ final class ResizeCommand extends EventLoopCommand {
                                                 : " (" + node.getValue() + ")"))
                         .collect(Collectors.joining(", "));
         return () -> {
-            RespWriter out = client.reply();
-            out.arrayHeader(2 * PLAN_FIELDS);
-            out.bulk("replicas");
-            out.integer(moves.replicas());
-            out.bulk("bytes");
-            out.integer(moves.bytes());
-            out.bulk("nodes");
-            out.bulk(nodes);
-            out.bulk("replication_factor");
-            out.integer(plan.step().replicationFactor());
-            out.bulk("survives_zone_loss");
-            out.bulk(ZoneFailureTolerance.of(plan.step()));
-            out.bulk("cells");
-            out.bulk(ClusterInfoSection.formatCells(plan.step().effectiveCells()));
+            RespWriter out = client.replyWriter();
+            out.writeArrayHeader(2 * PLAN_FIELDS);
+            out.writeBulkString("replicas");
+            out.writeInteger(moves.replicas());
+            out.writeBulkString("bytes");
+            out.writeInteger(moves.bytes());
+            out.writeBulkString("nodes");
+            out.writeBulkString(nodes);
+            out.writeBulkString("replication_factor");
+            out.writeInteger(plan.step().replicationFactor());
+            out.writeBulkString("survives_zone_loss");
+            out.writeBulkString(ZoneFailureTolerance.describe(plan.step()));
+            out.writeBulkString("cells");
+            out.writeBulkString(ClusterInfoSection.formatCells(plan.step().effectiveCells()));
         };
     }
 }

@@ -4,7 +4,7 @@ import io.sierra.cluster.Node;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.RestoreState;
@@ -26,38 +26,41 @@ final class RestoreStateCommand extends EventLoopCommand {
     protected void answer(Arguments request, CommandDispatcher client) {
         boolean hasOneWord = request.count() == 2;
         if (request.count() == 1) {
-            write(client.node().restoreState(), client.reply());
-        } else if (hasOneWord && request.is(1, "ONECOPY")) {
-            change(client, RestoreState::endingReplicaWait, "accepts appends with a single copy");
-        } else if (hasOneWord && request.is(1, "DEADLINES")) {
-            change(client, RestoreState::firingOldDeadlines, "fires its restored deadlines");
-        } else if (hasOneWord && request.is(1, "UNSEAL")) {
-            change(client, RestoreState::unsealed, "accepts appends despite the takeover");
+            write(client.node().restoreState(), client.replyWriter());
+        } else if (hasOneWord && request.isKeyword(1, "ONECOPY")) {
+            change(
+                    client,
+                    RestoreState::withReplicaWaitEnded,
+                    "accepts appends with a single copy");
+        } else if (hasOneWord && request.isKeyword(1, "DEADLINES")) {
+            change(client, RestoreState::withOldDeadlinesEnabled, "fires its restored deadlines");
+        } else if (hasOneWord && request.isKeyword(1, "UNSEAL")) {
+            change(client, RestoreState::withSealRemoved, "accepts appends despite the takeover");
         } else {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR syntax error, expected ERESTORE [ONECOPY|DEADLINES|UNSEAL]");
         }
     }
 
     private static void write(RestoreState state, RespWriter out) {
         RestoreOrigin origin = state.origin();
-        out.mapHeader(FIELDS);
-        out.bulk("restored_at");
-        out.integer(origin == null ? 0 : origin.restoredAtMillis());
-        out.bulk("recovery_point");
-        out.integer(origin == null ? 0 : origin.recoveryPointMillis());
-        out.bulk("awaits_replicas");
-        out.bool(state.awaitsReplicas());
-        out.bulk("holds_deadlines");
-        out.bool(state.holdsDeadlines());
-        out.bulk("sealed");
-        out.bool(state.isSealed());
+        out.writeMapHeader(FIELDS);
+        out.writeBulkString("restored_at");
+        out.writeInteger(origin == null ? 0 : origin.restoredAtMillis());
+        out.writeBulkString("recovery_point");
+        out.writeInteger(origin == null ? 0 : origin.recoveryPointMillis());
+        out.writeBulkString("awaits_replicas");
+        out.writeBoolean(state.awaitsReplicas());
+        out.writeBulkString("holds_deadlines");
+        out.writeBoolean(state.areOldDeadlinesPaused());
+        out.writeBulkString("sealed");
+        out.writeBoolean(state.isSealed());
     }
 
     private static void change(
             CommandDispatcher client, UnaryOperator<RestoreState> change, String effect) {
         Node node = client.node();
-        client.async()
+        client.asyncCommand()
                 .beginBlocking(() -> {
                     try {
                         if (node.changeRestoreState(change)) {

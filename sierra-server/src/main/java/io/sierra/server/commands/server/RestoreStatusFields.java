@@ -33,10 +33,10 @@ record RestoreStatusFields(
     static RestoreStatusFields of(Node node, Path directory) throws IOException {
         Cluster cluster = node.cluster();
         return new RestoreStatusFields(
-                RestoreDrillArchiveGuard.isMarked(directory)
-                        || (cluster != null && cluster.topology().hasDrillPeer()),
+                RestoreDrillArchiveGuard.hasDrillMarker(directory)
+                        || (cluster != null && cluster.topology().hasPeerInRestoreDrill()),
                 RestoreDrillBackupDetector.restoreTimeOf(directory),
-                SkippedErasuresMarkerFile.isIn(directory),
+                SkippedErasuresMarkerFile.existsIn(directory),
                 Optional.ofNullable(node.restoreState().origin()).map(RestoreOrigin::chain));
     }
 
@@ -49,26 +49,26 @@ record RestoreStatusFields(
 
     void write(RespWriter out) {
         if (isDrill) {
-            out.bulk("drill");
-            out.bool(true);
+            out.writeBulkString("drill");
+            out.writeBoolean(true);
         }
         if (drillTime.isPresent()) {
-            out.bulk("drill_time");
-            out.integer(drillTime.get().toEpochMilli());
+            out.writeBulkString("drill_time");
+            out.writeInteger(drillTime.get().toEpochMilli());
         }
         if (isAsItWas) {
-            out.bulk("as_it_was");
-            out.bool(true);
+            out.writeBulkString("as_it_was");
+            out.writeBoolean(true);
         }
         if (chain.isPresent()) {
-            out.bulk("origin");
-            out.mapHeader(3);
-            out.bulk("history");
-            out.bulk(chain.get().history().toString());
-            out.bulk("base");
-            out.bulk(chain.get().baseId());
-            out.bulk("last_delta");
-            out.integer(chain.get().lastDelta());
+            out.writeBulkString("origin");
+            out.writeMapHeader(3);
+            out.writeBulkString("history");
+            out.writeBulkString(chain.get().history().toString());
+            out.writeBulkString("base");
+            out.writeBulkString(chain.get().baseId());
+            out.writeBulkString("last_delta");
+            out.writeInteger(chain.get().lastDelta());
         }
     }
 }

@@ -9,10 +9,10 @@ import io.sierra.server.resp.RespWriter;
 final class RoleCommand extends EventLoopCommand {
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        RespWriter out = client.reply();
-        out.arrayHeader(3);
-        out.bulk("master");
-        out.integer(0);
-        out.arrayHeader(0);
+        RespWriter out = client.replyWriter();
+        out.writeArrayHeader(3);
+        out.writeBulkString("master");
+        out.writeInteger(0);
+        out.writeArrayHeader(0);
     }
 }

@@ -24,8 +24,8 @@ final class SealSubcommand {
 
     static void begin(Arguments request, CommandDispatcher client) {
         String history = request.text(2);
-        long takeoverMillis = BackupSnapshotCommand.number(request, 3, "time", Long.MAX_VALUE);
-        BackupSnapshotCommand.beginRead(client, () -> seal(history, takeoverMillis, client));
+        long takeoverMillis = BackupCutCommand.number(request, 3, "time", Long.MAX_VALUE);
+        BackupCutCommand.beginRead(client, () -> seal(history, takeoverMillis, client));
     }
 
     private static Runnable seal(String history, long takeoverMillis, CommandDispatcher client)
@@ -34,7 +34,7 @@ final class SealSubcommand {
         if (!historyOf(node).toString().equals(history)) {
             return () -> client.connection().replyError("ERR this store has another history");
         }
-        if (node.changeRestoreState(state -> state.replacedAt(takeoverMillis))) {
+        if (node.changeRestoreState(state -> state.withReplacementTime(takeoverMillis))) {
             LOG.error(
                     "the store is sealed and rejects appends, because a restored store took over"
                         + " its backup at {}. If that was a mistake, run ERESTORE UNSEAL, and then"
@@ -42,18 +42,18 @@ final class SealSubcommand {
                     Instant.ofEpochMilli(takeoverMillis));
         }
         boolean isSealed = node.restoreState().isSealed();
-        return () -> client.reply().bool(isSealed);
+        return () -> client.replyWriter().writeBoolean(isSealed);
     }
 
     /** Returns the id by which a continuous backup knows this store. */
     private static UUID historyOf(Node node) throws IOException {
         Optional<UUID> ofRestore =
                 node.cluster() == null
-                        ? HistoryIdFile.HISTORY.of(node.storeStatus().dataDirectory())
+                        ? HistoryIdFile.HISTORY.read(node.storeStatus().dataDirectory())
                         : Optional.empty();
         return ofRestore.isPresent()
                 ? ofRestore.get()
-                : StoreMetadata.storeIdOfEvents(
+                : StoreMetadata.storeIdOfLogicalCopy(
                         node.takeCut(/* skipsUnavailable= */ true).storeId());
     }
 }

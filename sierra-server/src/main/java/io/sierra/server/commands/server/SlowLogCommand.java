@@ -5,7 +5,7 @@ import io.sierra.server.commands.CommandEntry;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.info.SlowLog;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import java.util.List;
 
@@ -15,10 +15,10 @@ final class SlowLogCommand extends EventLoopCommand {
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        SlowLog log = client.frontEnd().slowLog();
+        SlowLog log = client.connectionServices().slowLog();
         switch (request.upperCaseText(1)) {
             case "GET" -> get(request, log, client);
-            case "LEN" -> client.reply().integer(log.length());
+            case "LEN" -> client.replyWriter().writeInteger(log.length());
             case "RESET" -> {
                 log.reset();
                 client.replyOk();
@@ -30,27 +30,27 @@ final class SlowLogCommand extends EventLoopCommand {
     /** {@code GET [count]}, where a count of -1 returns all entries. */
     private static void get(Arguments request, SlowLog log, CommandDispatcher client) {
         if (request.count() > 2 && !request.text(2).matches("-1|\\d{1,18}")) {
-            throw new RefusedException("ERR count should be greater than or equal to -1");
+            throw new CommandRejectedException("ERR count should be greater than or equal to -1");
         }
         long count = request.count() > 2 ? Long.parseLong(request.text(2)) : DEFAULT_COUNT;
         write(log.newest(count < 0 ? Long.MAX_VALUE : count), client);
     }
 
     private static void write(List<SlowLog.Entry> entries, CommandDispatcher client) {
-        RespWriter out = client.reply();
-        out.arrayHeader(entries.size());
+        RespWriter out = client.replyWriter();
+        out.writeArrayHeader(entries.size());
         for (SlowLog.Entry entry : entries) {
-            out.arrayHeader(6);
-            out.integer(entry.id());
-            out.integer(entry.seconds());
-            out.integer(entry.micros());
+            out.writeArrayHeader(6);
+            out.writeInteger(entry.id());
+            out.writeInteger(entry.seconds());
+            out.writeInteger(entry.micros());
             Arguments shown = redact(Arguments.of(entry.arguments()), client);
-            out.arrayHeader(shown.count());
+            out.writeArrayHeader(shown.count());
             for (int i = 0; i < shown.count(); i++) {
-                out.bulk(shown.bytes(i));
+                out.writeBulkString(shown.bytes(i));
             }
-            out.bulk(entry.clientAddress());
-            out.bulk(entry.clientName());
+            out.writeBulkString(entry.clientAddress());
+            out.writeBulkString(entry.clientName());
         }
     }
 
@@ -59,12 +59,12 @@ final class SlowLogCommand extends EventLoopCommand {
         CommandEntry command = client.commands().find(request.bytes(0));
         boolean isShown =
                 request.count() == 1
-                        || client.access().seesEveryStream()
+                        || client.permissions().mayReadAllStreams()
                         || (command != null
                                 && client.commands()
-                                        .keysIn(command, request, client)
-                                        .filter(client.access()::seesAll)
+                                        .extractKeys(command, request, client)
+                                        .filter(client.permissions()::mayReadAll)
                                         .isPresent());
-        return isShown ? request : request.cut(1, SlowLog.REDACTED);
+        return isShown ? request : request.truncate(1, SlowLog.REDACTED);
     }
 }

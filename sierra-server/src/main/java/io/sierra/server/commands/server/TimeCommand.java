@@ -12,9 +12,9 @@ final class TimeCommand extends EventLoopCommand {
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
         Instant now = Instant.now();
-        RespWriter out = client.reply();
-        out.arrayHeader(2);
-        out.bulk(Long.toString(now.getEpochSecond()));
-        out.bulk(Long.toString(TimeUnit.NANOSECONDS.toMicros(now.getNano())));
+        RespWriter out = client.replyWriter();
+        out.writeArrayHeader(2);
+        out.writeBulkString(Long.toString(now.getEpochSecond()));
+        out.writeBulkString(Long.toString(TimeUnit.NANOSECONDS.toMicros(now.getNano())));
     }
 }

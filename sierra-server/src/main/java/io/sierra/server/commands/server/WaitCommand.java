@@ -7,7 +7,7 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.streamgroups.InFlightGroupCalls;
 import io.sierra.server.commands.streams.RedisIntegerParser;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 
 /**
  * {@code WAIT <numreplicas> <timeout>}: returns the number of followers that are known to store the
@@ -17,10 +17,12 @@ import io.sierra.server.resp.RefusedException;
 final class WaitCommand implements ServerCommand {
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         return new Request.Now(
                 () -> answer(words, client),
-                () -> client.connection().hasAppends() || InFlightGroupCalls.of(client).isBusy());
+                () ->
+                        client.connection().hasAppendsInFlight()
+                                || InFlightGroupCalls.of(client).isBusy());
     }
 
     /** Validates the arguments on execution, so that they do not abort a transaction. */
@@ -28,14 +30,15 @@ final class WaitCommand implements ServerCommand {
         var _ = RedisIntegerParser.take(words);
         long timeoutMillis = RedisIntegerParser.take(words, "timeout");
         if (timeoutMillis < 0) {
-            throw new RefusedException("ERR timeout is negative");
+            throw new CommandRejectedException("ERR timeout is negative");
         }
         if (timeoutMillis > Long.MAX_VALUE - System.currentTimeMillis()) {
-            throw new RefusedException("ERR timeout is out of range");
+            throw new CommandRejectedException("ERR timeout is out of range");
         }
-        boolean isUncertain = client.connection().hasUncertainAppends();
+        boolean isUncertain = client.connection().hasUnresolvedAppends();
         Cluster cluster = client.node().cluster();
-        client.reply()
-                .integer(isUncertain || cluster == null ? 0 : cluster.guaranteedReplicaCount() - 1);
+        client.replyWriter()
+                .writeInteger(
+                        isUncertain || cluster == null ? 0 : cluster.guaranteedReplicaCount() - 1);
     }
 }

@@ -14,7 +14,7 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.commands.streams.RedisIntegerParser;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -34,7 +34,7 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
     static final String NO_INTEGER = "ERR value is not an integer or out of range";
 
     @Override
-    public @Nullable String insteadInTransaction() {
+    public @Nullable String transactionRejectionHint() {
         return "";
     }
 
@@ -48,7 +48,7 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
 
         @Override
         public final void fail(String error) {
-            reply.refuse(error);
+            reply.reject(error);
         }
     }
 
@@ -58,10 +58,10 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
      * @return the memory that the command holds until it is answered, including its arguments
      */
     static long reserve(CommandDispatcher client, long parsedBytes) {
-        long heldBytes = client.connection().requestBytes() + parsedBytes;
-        Failure noMemory = client.connection().takeMemory(parsedBytes, heldBytes);
+        long heldBytes = client.connection().lastRequestBytes() + parsedBytes;
+        Failure noMemory = client.connection().reserveMemory(parsedBytes, heldBytes);
         if (noMemory != null) {
-            throw new RefusedException(noMemory);
+            throw new CommandRejectedException(noMemory);
         }
         return heldBytes;
     }
@@ -78,7 +78,7 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
                 stream,
                 client,
                 GroupCallReply.Kind.EXCLUSIVE,
-                client.connection().requestBytes(),
+                client.connection().lastRequestBytes(),
                 call);
     }
 
@@ -103,13 +103,13 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
         GroupCallReply reply =
                 new GroupCallReply(
                         client.connection(),
-                        Objects.requireNonNull(client.current()),
+                        Objects.requireNonNull(client.currentCommand()),
                         InFlightGroupCalls.of(client),
-                        client.frontEnd().memory(),
+                        client.connectionServices().memory(),
                         kind,
                         heldBytes);
-        client.connection().add(reply);
-        client.answerLater();
+        client.connection().enqueueReply(reply);
+        client.deferReply();
         return reply;
     }
 
@@ -124,7 +124,7 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
                                     stream.lengthBytes()));
         }
         var _ =
-                words.keyOf(
+                words.resolvePartitionKey(
                         stream, /* explicitKey= */ null); // throws while the key rule is unknown
         return stream;
     }
@@ -132,11 +132,11 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
     /** Like {@link #takeStream}, and checks the permission to change the stream's groups. */
     static StreamId takeStreamToChange(ArgumentCursor words, CommandDispatcher client) {
         StreamId stream = takeStream(words);
-        User limits = client.access().limits();
+        User limits = client.permissions().userIfRestricted();
         if (limits != null
-                && !(limits.sees(stream)
+                && !(limits.mayRead(stream)
                         && limits.mayAppendTo(RedisGroupStateStreams.of(stream)))) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "NOPERM No permissions to access a key: a consumer needs permission to read %s and append to %s"
                             .formatted(stream, RedisGroupStateStreams.of(stream)));
         }
@@ -157,8 +157,8 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
     static long takeNumber(ArgumentCursor words, String error) {
         try {
             return RedisIntegerParser.take(words);
-        } catch (RefusedException _) {
-            throw new RefusedException(error);
+        } catch (CommandRejectedException _) {
+            throw new CommandRejectedException(error);
         }
     }
 
@@ -172,8 +172,8 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
     }
 
     /** Returns Redis's error for a missing stream or group. */
-    static RefusedException noGroup(StreamId stream, String group) {
-        return new RefusedException(
+    static CommandRejectedException noGroup(StreamId stream, String group) {
+        return new CommandRejectedException(
                 "NOGROUP No such key '%s' or consumer group '%s'".formatted(stream, group));
     }
 

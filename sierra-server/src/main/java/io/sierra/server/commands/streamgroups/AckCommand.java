@@ -33,19 +33,19 @@ final class AckCommand extends AbstractStreamGroupCommand {
     private static final int QUEUED_BYTES = 1024;
 
     @Override
-    public @Nullable String insteadInTransaction() {
+    public @Nullable String transactionRejectionHint() {
         return null;
     }
 
     /** The command adds itself to the transaction, once the group has built its event. */
     @Override
-    public boolean isNeverQueued() {
+    public boolean runsImmediatelyInTransaction() {
         return true;
     }
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         StreamId stream = takeStreamToChange(words, client);
         String group = takeName(words, "group");
         long heldBytes = reserveIds(words, client);
@@ -82,8 +82,8 @@ final class AckCommand extends AbstractStreamGroupCommand {
             implements TransactionalCommand {
         /** Lets the group build the event, and then joins the transaction. */
         void prepare() {
-            CommandEntry command = (CommandEntry) Objects.requireNonNull(client.current());
-            client.async()
+            CommandEntry command = (CommandEntry) Objects.requireNonNull(client.currentCommand());
+            client.asyncCommand()
                     .begin(run ->
                             client.commands()
                                     .streamGroups()
@@ -91,9 +91,9 @@ final class AckCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public void answer(@Nullable Appended appended) {
+        public void writeReply(@Nullable Appended appended) {
             if (appended == null) {
-                client.reply().integer(0);
+                client.replyWriter().writeInteger(0);
             } else {
                 long version = appended.events().getFirst().streamVersion();
                 client.commands()
@@ -103,7 +103,7 @@ final class AckCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public void runAlone() {
+        public void runWithoutClientEvents() {
             InFlightGroupCalls.of(client)
                     .submitAfterExec(stream, new AckCall(newReply(), request), client);
         }
@@ -122,16 +122,17 @@ final class AckCommand extends AbstractStreamGroupCommand {
             }
 
             @Override
-            public void answer(CallBatch round) {
+            public void reply(CallBatch round) {
                 Command.Append append =
-                        round.groups().acknowledgement(request.group(), request.entries());
-                run.goOn(() ->
-                        client.transaction().addPrepared(command, words, append, QueuedAck.this));
+                        round.groups().buildAckAppend(request.group(), request.entries());
+                run.complete(() ->
+                        client.transaction()
+                                .queuePreparedCommand(command, words, append, QueuedAck.this));
             }
 
             @Override
             public void fail(String error) {
-                run.goOn(() -> client.transaction().refuse(error));
+                run.complete(() -> client.transaction().reject(error));
             }
         }
     }
@@ -152,24 +153,24 @@ final class AckCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public boolean needsLatest() {
+        public boolean needsReadBarrier() {
             return false;
         }
 
         @Override
-        public @Nullable GroupRequest plan(CallBatch round) {
+        public @Nullable GroupRequest planRequest(CallBatch round) {
             return isAnyPending(request, round) ? request : null;
         }
 
         @Override
-        public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
-            reply.send(out -> out.integer(outcome.count()));
+        public boolean reply(CallBatch round, GroupRequestResult outcome) throws IOException {
+            reply.send(out -> out.writeInteger(outcome.count()));
             return true;
         }
 
         @Override
-        public void answer(CallBatch round) throws IOException {
-            reply.send(out -> out.integer(0));
+        public void reply(CallBatch round) throws IOException {
+            reply.send(out -> out.writeInteger(0));
         }
     }
 
@@ -189,28 +190,28 @@ final class AckCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public @Nullable GroupRequest plan(CallBatch round) {
+        public @Nullable GroupRequest planRequest(CallBatch round) {
             StreamGroup group = round.groups().group(request.group());
             boolean isRewound = group != null && group.epoch() > version;
             return !isRewound && isAnyPending(request, round) ? request : null;
         }
 
         @Override
-        public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
-            reply.send(out -> out.integer(outcome.count()));
+        public boolean reply(CallBatch round, GroupRequestResult outcome) throws IOException {
+            reply.send(out -> out.writeInteger(outcome.count()));
             return true;
         }
 
         @Override
-        public void answer(CallBatch round) throws IOException {
-            Long known = round.groups().acknowledgedAt(version);
+        public void reply(CallBatch round) throws IOException {
+            Long known = round.groups().acknowledgedCountAt(version);
             long count = known == null ? request.entries().stream().distinct().count() : known;
-            reply.send(out -> out.integer(count));
+            reply.send(out -> out.writeInteger(count));
         }
 
         @Override
         public void fail(String error) {
-            reply.refuse(ErrorReplies.besideStored(error));
+            reply.reject(ErrorReplies.afterCommittedTransaction(error));
         }
     }
 }

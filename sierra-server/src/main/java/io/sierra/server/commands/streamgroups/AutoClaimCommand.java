@@ -12,7 +12,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +35,7 @@ final class AutoClaimCommand extends AbstractStreamGroupCommand {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         StreamId stream = takeStreamToChange(words, client);
         String group = takeName(words, "group");
         String consumer = takeName(words, "consumer");
@@ -48,16 +48,18 @@ final class AutoClaimCommand extends AbstractStreamGroupCommand {
             if (takeOption(words, "COUNT")) {
                 count = takeNumber(words, BAD_COUNT);
                 if (count < 1) {
-                    throw new RefusedException(BAD_COUNT);
+                    throw new CommandRejectedException(BAD_COUNT);
                 }
             } else if (words.takeKeyword("JUSTID")) {
                 isJustId = true;
             } else {
-                throw new RefusedException(SYNTAX_ERROR);
+                throw new CommandRejectedException(SYNTAX_ERROR);
             }
         }
         long pageBytes =
-                isJustId ? Long.MAX_VALUE : client.frontEnd().options().reads().pageBytes();
+                isJustId
+                        ? Long.MAX_VALUE
+                        : client.connectionServices().options().reads().pageBytes();
         AutoClaimArguments args =
                 new AutoClaimArguments(
                         group,
@@ -78,7 +80,7 @@ final class AutoClaimCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public @Nullable GroupRequest plan(CallBatch round) throws IOException {
+        public @Nullable GroupRequest planRequest(CallBatch round) throws IOException {
             LoadedConsumerGroups groups = round.groups();
             StreamGroup group = groups.group(args.group());
             if (group == null) {
@@ -88,11 +90,11 @@ final class AutoClaimCommand extends AbstractStreamGroupCommand {
             boolean changes =
                     !group.consumers().containsKey(args.consumer())
                             || group.pending()
-                                    .dueFrom(
+                                    .claimableFrom(
                                             first,
                                             round.nowMillis(),
                                             args.minIdleMillis(),
-                                            !groups.setsAside())
+                                            !groups.parks())
                                     .iterator()
                                     .hasNext();
             return changes
@@ -107,15 +109,15 @@ final class AutoClaimCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
-            if (!outcome.isRefused()) {
+        public boolean reply(CallBatch round, GroupRequestResult outcome) throws IOException {
+            if (!outcome.isRejected()) {
                 send(round, outcome.deliveries(), outcome.cursor());
             }
-            return !outcome.isRefused();
+            return !outcome.isRejected();
         }
 
         @Override
-        public void answer(CallBatch round) throws IOException {
+        public void reply(CallBatch round) throws IOException {
             var _ = existing(round, args.group());
             round.groups().onPoll(args.group(), args.consumer(), round.nowMillis());
             send(round, List.of(), /* cursor= */ null);
@@ -133,11 +135,11 @@ final class AutoClaimCommand extends AbstractStreamGroupCommand {
                                     ? DeliveredEntryWriter.Form.ID
                                     : DeliveredEntryWriter.Form.ENTRY);
             reply.send(out -> {
-                out.arrayHeader(3);
-                out.bulk(cursor == null ? EntryId.MIN.toString() : cursor.id());
+                out.writeArrayHeader(3);
+                out.writeBulkString(cursor == null ? EntryId.MIN.toString() : cursor.id());
                 entries.write(round.groups(), args.group(), reply, out);
-                out.arrayHeader(entries.deleted().size());
-                entries.deleted().forEach(entry -> out.bulk(entry.id()));
+                out.writeArrayHeader(entries.deleted().size());
+                entries.deleted().forEach(entry -> out.writeBulkString(entry.id()));
             });
         }
     }

@@ -16,7 +16,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ final class ClaimCommand extends AbstractStreamGroupCommand {
                 } else if (takeOption(words, "LASTID")) {
                     lastId = EntryId.take(words);
                 } else {
-                    throw new RefusedException(
+                    throw new CommandRejectedException(
                             "ERR Unrecognized XCLAIM option '%s'"
                                     .formatted(
                                             TextExcerpt.of(
@@ -84,7 +84,7 @@ final class ClaimCommand extends AbstractStreamGroupCommand {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         StreamId stream = takeStreamToChange(words, client);
         String group = takeName(words, "group");
         String consumer = takeName(words, "consumer");
@@ -99,7 +99,7 @@ final class ClaimCommand extends AbstractStreamGroupCommand {
         long replyBytes =
                 options.isJustId
                         ? Long.MAX_VALUE
-                        : ReplySizeLimit.entryBytes(client.frontEnd().options());
+                        : ReplySizeLimit.entryBytes(client.connectionServices().options());
         ClaimArguments args =
                 new ClaimArguments(group, consumer, minIdleMillis, entries, options, replyBytes);
         return request(
@@ -128,7 +128,7 @@ final class ClaimCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public @Nullable GroupRequest plan(CallBatch round) throws IOException {
+        public @Nullable GroupRequest planRequest(CallBatch round) throws IOException {
             StreamGroup group = round.groups().group(args.group());
             if (group == null) {
                 return null;
@@ -136,7 +136,7 @@ final class ClaimCommand extends AbstractStreamGroupCommand {
             GroupStreamView stream = round.groups().stream();
             Options options = args.options();
             List<TrackedEntry> entries =
-                    options.isForced ? stream.withSizes(args.entries()) : args.entries();
+                    options.isForced ? stream.resolveEntrySizes(args.entries()) : args.entries();
             GroupDeliveryPosition atLeast =
                     XGroupCommand.positionAfter(
                             options.lastId, stream, GroupDeliveryPosition.UNKNOWN);
@@ -150,7 +150,7 @@ final class ClaimCommand extends AbstractStreamGroupCommand {
                 UnackedEntry pending = group.pending().find(entry);
                 if (pending == null
                         ? entry.size() > 0
-                        : pending.isDue(round.nowMillis(), args.minIdleMillis())) {
+                        : pending.isClaimable(round.nowMillis(), args.minIdleMillis())) {
                     limit.add((pending == null ? entry : pending.entry()).sizeBytes());
                     changes = true;
                 }
@@ -171,8 +171,8 @@ final class ClaimCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
-            if (!outcome.isRefused()) {
+        public boolean reply(CallBatch round, GroupRequestResult outcome) throws IOException {
+            if (!outcome.isRejected()) {
                 DeliveredEntryWriter entries =
                         new DeliveredEntryWriter(
                                 outcome.deliveries(),
@@ -181,14 +181,14 @@ final class ClaimCommand extends AbstractStreamGroupCommand {
                                         : DeliveredEntryWriter.Form.ENTRY);
                 reply.send(out -> entries.write(round.groups(), args.group(), reply, out));
             }
-            return !outcome.isRefused();
+            return !outcome.isRejected();
         }
 
         @Override
-        public void answer(CallBatch round) throws IOException {
+        public void reply(CallBatch round) throws IOException {
             var _ = existing(round, args.group());
             round.groups().onPoll(args.group(), args.consumer(), round.nowMillis());
-            reply.send(out -> out.arrayHeader(0));
+            reply.send(out -> out.writeArrayHeader(0));
         }
     }
 }

@@ -48,9 +48,9 @@ final class DeliveredEntryWriter {
             while (next < deliveries.size()) {
                 writeRun(groups.stream(), writer);
             }
-            groups.drop(group, deleted);
-            out.arrayHeader(count());
-            out.frames(entries);
+            groups.dropPendingEntries(group, deleted);
+            out.writeArrayHeader(count());
+            out.writeFrames(entries);
         } finally {
             entries.release();
         }
@@ -73,7 +73,7 @@ final class DeliveredEntryWriter {
         while (start + length < deliveries.size() && versionAt(start + length) == first + length) {
             length++;
         }
-        if (first + length > stream.end()) { // must not be mistaken for a deleted entry
+        if (first + length > stream.nextVersion()) { // must not be mistaken for a deleted entry
             throw new IOException(
                     "version "
                             + first
@@ -102,9 +102,9 @@ final class DeliveredEntryWriter {
         for (; next < endIndex; next++) {
             TrackedEntry entry = deliveries.get(next).entry();
             if (form == Form.HISTORY) {
-                out.arrayHeader(2);
-                out.bulk(entry.id());
-                out.nullArray();
+                out.writeArrayHeader(2);
+                out.writeBulkString(entry.id());
+                out.writeNullArray();
             } else {
                 deleted.add(entry);
             }
@@ -113,14 +113,14 @@ final class DeliveredEntryWriter {
 
     private void write(Delivery delivery, EventView event, RespWriter out) {
         switch (form) {
-            case ENTRY, HISTORY -> RedisEntryReplies.entry(event, out);
-            case ID -> out.bulk(delivery.entry().id());
+            case ENTRY, HISTORY -> RedisEntryReplies.writeEntry(event, out);
+            case ID -> out.writeBulkString(delivery.entry().id());
             case WITH_DELIVERY_INFO -> {
-                out.arrayHeader(4);
-                out.bulk(delivery.entry().id());
-                RedisEntryReplies.fields(event, out);
-                out.integer(delivery.idleMillis());
-                out.integer(delivery.earlier());
+                out.writeArrayHeader(4);
+                out.writeBulkString(delivery.entry().id());
+                RedisEntryReplies.writeFields(event, out);
+                out.writeInteger(delivery.idleMillis());
+                out.writeInteger(delivery.earlier());
             }
         }
     }

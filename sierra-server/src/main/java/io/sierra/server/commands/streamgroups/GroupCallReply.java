@@ -56,12 +56,12 @@ final class GroupCallReply extends AsyncEncodedReply {
     }
 
     RespWriter writerTo(RespBuffer frames) {
-        return new RespWriter(frames, version(), memory.longReplyBytes());
+        return new RespWriter(frames, version(), memory.streamingThresholdBytes());
     }
 
     /** Encodes part of the reply. May wait for memory, so not for event loops. */
     RespBuffer encode(Encoder encoder) throws IOException {
-        memory.awaitRoom();
+        memory.awaitCapacity();
         RespBuffer frames = newFrames();
         try {
             encoder.write(writerTo(frames));
@@ -79,13 +79,13 @@ final class GroupCallReply extends AsyncEncodedReply {
     }
 
     /** Sends an error reply. May be called from any thread. */
-    void refuse(String error) {
+    void reject(String error) {
         fail(error);
         report();
     }
 
     private void report() {
-        connection().completions().completed(this);
+        connection().completions().enqueue(this);
         connection().completions().flush();
     }
 
@@ -94,7 +94,7 @@ final class GroupCallReply extends AsyncEncodedReply {
         if (encoded != null) {
             succeed(encoded);
         }
-        onEventLoop();
+        runOnEventLoop();
     }
 
     @Override
@@ -105,11 +105,11 @@ final class GroupCallReply extends AsyncEncodedReply {
     @Override
     protected void onDone() {
         calls.onDone(this, requestBytes);
-        connection().onEncoded(this);
+        connection().onReplyEncoded(this);
     }
 
     @Override
     protected void writeNothing(RespWriter out) {
-        out.nullArray();
+        out.writeNullArray();
     }
 }

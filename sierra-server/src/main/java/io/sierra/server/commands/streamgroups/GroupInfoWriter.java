@@ -7,7 +7,7 @@ import io.sierra.consumers.streamgroups.StreamGroup.Consumer;
 import io.sierra.consumers.streamgroups.UnackedEntry;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.TextExcerpt;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
 import java.util.List;
@@ -20,8 +20,8 @@ final class GroupInfoWriter {
     private GroupInfoWriter() {}
 
     /** Returns Redis's error for a group that is missing from an existing stream. */
-    static RefusedException noSuchGroup(StreamId stream, String group) {
-        return new RefusedException(
+    static CommandRejectedException noSuchGroup(StreamId stream, String group) {
+        return new CommandRejectedException(
                 "NOGROUP No such consumer group '%s' for key name '%s'"
                         .formatted(TextExcerpt.of(group), stream));
     }
@@ -29,10 +29,10 @@ final class GroupInfoWriter {
     /** Writes the reply to {@code XINFO GROUPS}. */
     static void groups(LoadedConsumerGroups groups, RespWriter out) throws IOException {
         groups.all().keySet().forEach(new ReplySizeLimit(groups, "delete unused groups")::addRow);
-        out.arrayHeader(groups.all().size());
+        out.writeArrayHeader(groups.all().size());
         for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
             StreamGroup group = named.getValue();
-            out.mapHeader(6);
+            out.writeMapHeader(6);
             text("name", named.getKey(), out);
             number("consumers", group.consumers().size(), out);
             number("pending", group.pending().size(), out);
@@ -50,13 +50,13 @@ final class GroupInfoWriter {
                 .keySet()
                 .forEach(new ReplySizeLimit(groups, "delete unused consumers")::addRow);
         long nowMillis = groups.clock().millis();
-        out.arrayHeader(group.consumers().size());
+        out.writeArrayHeader(group.consumers().size());
         for (Consumer consumer : group.consumers().values()) {
             long active = consumer.activeMillis();
-            out.mapHeader(4);
+            out.writeMapHeader(4);
             text("name", consumer.name(), out);
-            number("pending", group.pending().of(consumer.name()).size(), out);
-            number("idle", Math.max(0, nowMillis - groups.seenMillis(name, consumer)), out);
+            number("pending", group.pending().entriesOf(consumer.name()).size(), out);
+            number("idle", Math.max(0, nowMillis - groups.lastSeenMillis(name, consumer)), out);
             number(
                     "inactive",
                     active == Consumer.NEVER ? active : Math.max(0, nowMillis - active),
@@ -68,29 +68,29 @@ final class GroupInfoWriter {
     static void inFull(LoadedConsumerGroups groups, long count, RespWriter out) throws IOException {
         ReplySizeLimit limit =
                 new ReplySizeLimit(groups, "use a smaller COUNT, or XINFO GROUPS and XPENDING");
-        out.arrayHeader(groups.all().size());
+        out.writeArrayHeader(groups.all().size());
         for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
             StreamGroup group = named.getValue();
             NavigableMap<Long, UnackedEntry> all = group.pending().all();
             long owned =
                     group.consumers().keySet().stream()
-                            .mapToLong(name -> group.pending().of(name).size())
+                            .mapToLong(name -> group.pending().entriesOf(name).size())
                             .sum();
             limit.addRow(named.getKey());
-            out.mapHeader(8);
+            out.writeMapHeader(8);
             text("name", named.getKey(), out);
             position(groups, group, out);
             number("pel-count", all.size(), out);
             number("nacked-count", all.size() - owned, out);
             pending(all, count, /* withConsumers= */ true, limit, out);
-            out.bulk("consumers");
-            out.arrayHeader(group.consumers().size());
+            out.writeBulkString("consumers");
+            out.writeArrayHeader(group.consumers().size());
             for (Consumer consumer : group.consumers().values()) {
-                NavigableMap<Long, UnackedEntry> own = group.pending().of(consumer.name());
+                NavigableMap<Long, UnackedEntry> own = group.pending().entriesOf(consumer.name());
                 limit.addRow(consumer.name());
-                out.mapHeader(5);
+                out.writeMapHeader(5);
                 text("name", consumer.name(), out);
-                number("seen-time", groups.seenMillis(named.getKey(), consumer), out);
+                number("seen-time", groups.lastSeenMillis(named.getKey(), consumer), out);
                 number("active-time", consumer.activeMillis(), out);
                 number("pel-count", own.size(), out);
                 pending(own, count, /* withConsumers= */ false, limit, out);
@@ -104,13 +104,13 @@ final class GroupInfoWriter {
         GroupDeliveryPosition position = group.position();
         long lag = groups.lagOf(group);
         text("last-delivered-id", position.last().id(), out);
-        out.bulk("entries-read");
+        out.writeBulkString("entries-read");
         if (position.entriesRead() == GroupDeliveryPosition.UNKNOWN) {
-            out.nullValue();
+            out.writeNull();
         } else {
-            out.integer(position.entriesRead());
+            out.writeInteger(position.entriesRead());
             if (position.next() > 0) { // as in Redis, ENTRIESREAD applies only after an entry
-                lag = Math.clamp(groups.stream().end() - position.entriesRead(), 0, lag);
+                lag = Math.clamp(groups.stream().nextVersion() - position.entriesRead(), 0, lag);
             }
         }
         number("lag", lag, out);
@@ -123,29 +123,29 @@ final class GroupInfoWriter {
             ReplySizeLimit limit,
             RespWriter out) {
         List<UnackedEntry> shown = list.values().stream().limit(count).toList();
-        out.bulk("pending");
-        out.arrayHeader(shown.size());
+        out.writeBulkString("pending");
+        out.writeArrayHeader(shown.size());
         for (UnackedEntry pending : shown) {
             String consumer =
                     withConsumers ? Objects.requireNonNullElse(pending.consumer(), "") : "";
             limit.addRow(consumer);
-            out.arrayHeader(withConsumers ? 4 : 3);
-            out.bulk(pending.entry().id());
+            out.writeArrayHeader(withConsumers ? 4 : 3);
+            out.writeBulkString(pending.entry().id());
             if (withConsumers) {
-                out.bulk(consumer);
+                out.writeBulkString(consumer);
             }
-            out.integer(pending.consumer() == null ? 0 : pending.sinceMillis());
-            out.integer(pending.deliveries());
+            out.writeInteger(pending.consumer() == null ? 0 : pending.sinceMillis());
+            out.writeInteger(pending.deliveries());
         }
     }
 
     private static void text(String name, String value, RespWriter out) {
-        out.bulk(name);
-        out.bulk(value);
+        out.writeBulkString(name);
+        out.writeBulkString(value);
     }
 
     private static void number(String name, long value, RespWriter out) {
-        out.bulk(name);
-        out.integer(value);
+        out.writeBulkString(name);
+        out.writeInteger(value);
     }
 }

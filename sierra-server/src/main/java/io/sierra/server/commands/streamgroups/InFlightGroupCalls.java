@@ -39,12 +39,12 @@ public final class InFlightGroupCalls implements ClientCommandState {
     private final Map<StreamId, List<GroupCall>> collected = new HashMap<>();
 
     public static InFlightGroupCalls of(CommandDispatcher client) {
-        return client.state(
+        return client.getOrCreateState(
                 Kind.GROUP_CALLS, InFlightGroupCalls.class, _ -> new InFlightGroupCalls());
     }
 
     @Override
-    public boolean isWaiting() {
+    public boolean blocksNextRequest() {
         return exclusive != null || inFlight >= MAX_IN_FLIGHT || !collected.isEmpty();
     }
 
@@ -59,7 +59,7 @@ public final class InFlightGroupCalls implements ClientCommandState {
     }
 
     /** Unblocks a blocked XREADGROUP with an error, or with an empty reply if that is null. */
-    public void endWait(@Nullable String error) {
+    public void stopWaiting(@Nullable String error) {
         Consumer<@Nullable String> action = unblocker;
         if (action != null) {
             action.accept(error);
@@ -67,13 +67,13 @@ public final class InFlightGroupCalls implements ClientCommandState {
     }
 
     @Override
-    public void endWait() {
-        endWait(/* error= */ null);
+    public void stopWaiting() {
+        stopWaiting(/* error= */ null);
     }
 
     @Override
-    public void end(@Nullable Failure reason) {
-        endWait(reason == null ? null : ErrorReplies.of(reason));
+    public void cancelAll(@Nullable Failure reason) {
+        stopWaiting(reason == null ? null : ErrorReplies.of(reason));
     }
 
     void onBegun(GroupCallReply reply, boolean isExclusive, long bytes) {

@@ -12,7 +12,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
 final class NackCommand extends AbstractStreamGroupCommand {
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         StreamId stream = takeStreamToChange(words, client);
         String group = takeName(words, "group");
         boolean isSilent = words.takeKeyword("SILENT");
         boolean isFatal = !isSilent && words.takeKeyword("FATAL");
         if (!isSilent && !isFatal && !words.takeKeyword("FAIL")) {
-            throw new RefusedException("ERR mode must be SILENT, FAIL, or FATAL");
+            throw new CommandRejectedException("ERR mode must be SILENT, FAIL, or FATAL");
         }
         long heldBytes = reserveIds(words, client);
         List<TrackedEntry> entries = List.of();
@@ -45,17 +45,18 @@ final class NackCommand extends AbstractStreamGroupCommand {
             } else if (takeOption(words, "RETRYCOUNT")) {
                 deliveries = takeNumber(words, NO_INTEGER);
                 if (deliveries < 0) {
-                    throw new RefusedException("ERR Invalid RETRYCOUNT value, must be >= 0");
+                    throw new CommandRejectedException(
+                            "ERR Invalid RETRYCOUNT value, must be >= 0");
                 }
             } else {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         "ERR Unrecognized XNACK option '%s'"
                                 .formatted(
                                         TextExcerpt.of(words.request().bytes(words.position()))));
             }
         }
         if (entries.isEmpty()) {
-            throw new RefusedException("ERR syntax error, expected IDS keyword");
+            throw new CommandRejectedException("ERR syntax error, expected IDS keyword");
         }
         GiveBack nack = new GiveBack(group, entries, deliveries, isSilent);
         boolean forces = isForced;
@@ -71,7 +72,7 @@ final class NackCommand extends AbstractStreamGroupCommand {
         String notPositive = "ERR numids must be a positive integer";
         long count = takeNumber(words, notPositive);
         if (count < 1 || count > words.remaining()) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     count < 1 ? notPositive : "ERR number of IDs doesn't match numids");
         }
         List<TrackedEntry> entries = new ArrayList<>();
@@ -92,13 +93,15 @@ final class NackCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public @Nullable GroupRequest plan(CallBatch round) throws IOException {
+        public @Nullable GroupRequest planRequest(CallBatch round) throws IOException {
             StreamGroup group = round.groups().group(nack.group());
             if (group == null) {
                 return null;
             }
             List<TrackedEntry> entries =
-                    isForced ? round.groups().stream().withSizes(nack.entries()) : nack.entries();
+                    isForced
+                            ? round.groups().stream().resolveEntrySizes(nack.entries())
+                            : nack.entries();
             return entries.stream()
                             .anyMatch(entry ->
                                     entry.size() > 0 || group.pending().find(entry) != null)
@@ -107,17 +110,17 @@ final class NackCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
-            if (!outcome.isRefused()) {
-                reply.send(out -> out.integer(outcome.count()));
+        public boolean reply(CallBatch round, GroupRequestResult outcome) throws IOException {
+            if (!outcome.isRejected()) {
+                reply.send(out -> out.writeInteger(outcome.count()));
             }
-            return !outcome.isRefused();
+            return !outcome.isRejected();
         }
 
         @Override
-        public void answer(CallBatch round) throws IOException {
+        public void reply(CallBatch round) throws IOException {
             var _ = existing(round, nack.group());
-            reply.send(out -> out.integer(0));
+            reply.send(out -> out.writeInteger(0));
         }
     }
 }

@@ -9,7 +9,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
 import java.util.List;
@@ -30,18 +30,18 @@ final class PendingCommand extends AbstractStreamGroupCommand {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         StreamId stream = takeStream(words);
         String group = takeName(words, "group");
         PendingReplyWriter report = words.atEnd() ? PendingCommand::summary : takeRange(words);
-        client.access().requireReadable(stream);
+        client.permissions().requireReadable(stream);
         return request(
                 stream,
                 client,
                 reply ->
                         new SingleReplyCall(reply) {
                             @Override
-                            public void answer(CallBatch round) throws IOException {
+                            public void reply(CallBatch round) throws IOException {
                                 StreamGroup found = existing(round, group);
                                 reply.send(out -> report.write(round, found, out));
                             }
@@ -50,29 +50,29 @@ final class PendingCommand extends AbstractStreamGroupCommand {
 
     private static void summary(CallBatch round, StreamGroup group, RespWriter out) {
         PendingEntriesList list = group.pending();
-        out.arrayHeader(4);
-        out.integer(list.size());
+        out.writeArrayHeader(4);
+        out.writeInteger(list.size());
         if (list.size() == 0) {
-            out.nullValue();
-            out.nullValue();
-            out.nullArray();
+            out.writeNull();
+            out.writeNull();
+            out.writeNullArray();
             return;
         }
-        out.bulk(list.all().firstEntry().getValue().entry().id());
-        out.bulk(list.all().lastEntry().getValue().entry().id());
+        out.writeBulkString(list.all().firstEntry().getValue().entry().id());
+        out.writeBulkString(list.all().lastEntry().getValue().entry().id());
         List<String> owners =
                 group.consumers().keySet().stream()
-                        .filter(name -> !list.of(name).isEmpty())
+                        .filter(name -> !list.entriesOf(name).isEmpty())
                         .toList();
         owners.forEach(
                 new ReplySizeLimit(
                                 round.groups(), "list the pending entries with a range and a count")
                         ::addRow);
-        out.arrayHeader(owners.size());
+        out.writeArrayHeader(owners.size());
         for (String name : owners) {
-            out.arrayHeader(2);
-            out.bulk(name);
-            out.bulk(Integer.toString(list.of(name).size()));
+            out.writeArrayHeader(2);
+            out.writeBulkString(name);
+            out.writeBulkString(Integer.toString(list.entriesOf(name).size()));
         }
     }
 
@@ -82,7 +82,7 @@ final class PendingCommand extends AbstractStreamGroupCommand {
                         ? takeNumber(words, NO_INTEGER)
                         : 0;
         if (words.remaining() < 3 || words.remaining() > 4) {
-            throw new RefusedException(SYNTAX_ERROR);
+            throw new CommandRejectedException(SYNTAX_ERROR);
         }
         PendingRangeBound start = PendingRangeBound.takeStart(words);
         PendingRangeBound end = PendingRangeBound.takeEnd(words);
@@ -93,25 +93,27 @@ final class PendingCommand extends AbstractStreamGroupCommand {
             PendingEntriesList list = group.pending();
             long first = start.first(stream, list);
             NavigableMap<Long, UnackedEntry> all =
-                    consumer == null ? list.all() : list.of(consumer);
+                    consumer == null ? list.all() : list.entriesOf(consumer);
             List<UnackedEntry> shown =
                     all.subMap(first, Math.max(first, end.end(stream, list))).values().stream()
-                            .filter(pending -> pending.isDue(round.nowMillis(), minIdleMillis))
+                            .filter(pending ->
+                                    pending.isClaimable(round.nowMillis(), minIdleMillis))
                             .limit(count)
                             .toList();
             ReplySizeLimit limit = new ReplySizeLimit(round.groups(), "use a smaller count");
             shown.forEach(
                     pending -> limit.addRow(Objects.requireNonNullElse(pending.consumer(), "")));
-            out.arrayHeader(shown.size());
+            out.writeArrayHeader(shown.size());
             shown.forEach(pending -> write(pending, round.nowMillis(), out));
         };
     }
 
     private static void write(UnackedEntry pending, long nowMillis, RespWriter out) {
-        out.arrayHeader(4);
-        out.bulk(pending.entry().id());
-        out.bulk(Objects.requireNonNullElse(pending.consumer(), ""));
-        out.integer(pending.consumer() == null ? NACKED_IDLE_TIME : pending.idleMillis(nowMillis));
-        out.integer(pending.deliveries());
+        out.writeArrayHeader(4);
+        out.writeBulkString(pending.entry().id());
+        out.writeBulkString(Objects.requireNonNullElse(pending.consumer(), ""));
+        out.writeInteger(
+                pending.consumer() == null ? NACKED_IDLE_TIME : pending.idleMillis(nowMillis));
+        out.writeInteger(pending.deliveries());
     }
 }

@@ -6,7 +6,7 @@ import io.sierra.consumers.streamgroups.TrackedEntry;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.commands.streams.EntryIdResolver;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Objects;
@@ -19,7 +19,7 @@ record PendingRangeBound(EntryId id, boolean isExclusive) {
     static PendingRangeBound takeStart(ArgumentCursor words) {
         PendingRangeBound start = take(words, /* missingVersion= */ 0);
         if (start.isExclusive && start.id.equals(EntryId.MAX)) {
-            throw new RefusedException("ERR invalid start ID for the interval");
+            throw new CommandRejectedException("ERR invalid start ID for the interval");
         }
         return start;
     }
@@ -27,7 +27,7 @@ record PendingRangeBound(EntryId id, boolean isExclusive) {
     static PendingRangeBound takeEnd(ArgumentCursor words) {
         PendingRangeBound end = take(words, /* missingVersion= */ Long.MAX_VALUE);
         if (end.isExclusive && end.id.equals(EntryId.MIN)) {
-            throw new RefusedException("ERR invalid end ID for the interval");
+            throw new CommandRejectedException("ERR invalid end ID for the interval");
         }
         return end;
     }
@@ -42,14 +42,14 @@ record PendingRangeBound(EntryId id, boolean isExclusive) {
         byte[] word = Objects.requireNonNullElse(words.peekWord(), new byte[0]);
         boolean isExclusive = word.length > 0 && word[0] == '(';
         if (isExclusive && word.length > MAX_EXCLUSIVE_BYTES) {
-            throw EntryId.invalid();
+            throw EntryId.invalidIdError();
         }
         EntryId id =
                 EntryId.parse(
                         isExclusive ? Arrays.copyOfRange(word, 1, word.length) : word,
                         missingVersion);
         if (id == null) {
-            throw EntryId.invalid();
+            throw EntryId.invalidIdError();
         }
         words.skip();
         return new PendingRangeBound(id, isExclusive);
@@ -76,10 +76,10 @@ record PendingRangeBound(EntryId id, boolean isExclusive) {
         }
         EntryIdResolver positions = positionsIn(stream);
         if (list.find(new TrackedEntry(id.millis(), id.version() - 1)) != null
-                && !positions.has(id)) {
+                && !positions.hasEntry(id)) {
             return id.version();
         }
-        return isAfter ? positions.after(id) : positions.from(id);
+        return isAfter ? positions.firstVersionAfter(id) : positions.firstVersionAtOrAfter(id);
     }
 
     static EntryIdResolver positionsIn(GroupStreamView stream) {

@@ -8,7 +8,7 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.commands.streams.RedisIntegerParser;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -26,7 +26,7 @@ final class ReadGroupCommand extends AbstractStreamGroupCommand {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         String group = null;
         String consumer = "";
         long count = 0;
@@ -46,22 +46,22 @@ final class ReadGroupCommand extends AbstractStreamGroupCommand {
             } else if (words.takeKeyword("NOACK")) {
                 needsNoAck = true;
             } else {
-                throw new RefusedException(SYNTAX_ERROR);
+                throw new CommandRejectedException(SYNTAX_ERROR);
             }
         }
         if (words.remaining() % 2 != 0) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>'"
                             + " must be specified.");
         }
         if (group == null) {
-            throw new RefusedException("ERR Missing GROUP option for XREADGROUP");
+            throw new CommandRejectedException("ERR Missing GROUP option for XREADGROUP");
         }
         int streamCount = words.remaining() / 2;
         Failure tooMany =
-                streamCount > 1 ? client.subscriptions().problemWithCount(streamCount) : null;
+                streamCount > 1 ? client.subscriptions().checkSourceLimit(streamCount) : null;
         if (tooMany != null) {
-            throw new RefusedException(tooMany);
+            throw new CommandRejectedException(tooMany);
         }
         long heldBytes = reserve(client, (long) STREAM_BYTES * streamCount);
         List<StreamId> streams = new ArrayList<>(streamCount);
@@ -85,7 +85,7 @@ final class ReadGroupCommand extends AbstractStreamGroupCommand {
     private static long takeMillis(ArgumentCursor words, String name, String ifNegative) {
         long millis = RedisIntegerParser.take(words, name);
         if (millis < 0) {
-            throw new RefusedException("ERR " + name + " " + ifNegative);
+            throw new CommandRejectedException("ERR " + name + " " + ifNegative);
         }
         return millis;
     }
@@ -93,7 +93,7 @@ final class ReadGroupCommand extends AbstractStreamGroupCommand {
     private static @Nullable EntryId takeId(ArgumentCursor words) {
         for (String id : List.of("$", "+")) {
             if (words.isKeyword(id)) {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         ("ERR The %s ID is meaningless in the context of XREADGROUP: you want to"
                              + " read the history of this consumer by specifying a proper ID, or"
                              + " use the > ID to get new messages. The %s ID would just return an"

@@ -13,8 +13,8 @@ import io.sierra.server.commands.streamgroups.SingleStreamGroupRead.Probed;
 import io.sierra.server.commands.streamgroups.SingleStreamGroupRead.Result;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.ConnectionServices;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
@@ -51,7 +51,7 @@ final class ReadGroupExecution {
     private final StreamGroupManager groups;
     private final ConnectionServices frontEnd;
     private final StalenessGuard guard;
-    private final Runnable onCutOff = this::onCutOff;
+    private final Runnable onIsolated = this::onIsolated;
 
     /** Emptied at the end, because wait queues refer to a finished call for a while. */
     private List<RequestedStream> sources;
@@ -95,12 +95,12 @@ final class ReadGroupExecution {
         this.connection = client.connection();
         this.calls = InFlightGroupCalls.of(client);
         this.groups = client.commands().streamGroups();
-        this.frontEnd = client.frontEnd();
+        this.frontEnd = client.connectionServices();
         this.guard = client.stalenessGuard();
         this.take = takeFor(/* streamCount= */ 1);
         this.mayWait =
                 args.blockMillis() != GroupRequest.NONE
-                        && !connection.inputEnded()
+                        && !connection.isInputClosed()
                         && sources.stream().allMatch(source -> source.after() == null);
     }
 
@@ -111,7 +111,7 @@ final class ReadGroupExecution {
 
     void start() {
         calls.onBlocking(this::endWait);
-        Failure cutOff = guard.cutOffFailure();
+        Failure cutOff = guard.isolationFailure();
         if (cutOff != null) {
             connection.resumeAfter(() -> fail(ErrorReplies.of(cutOff)));
             return;
@@ -125,10 +125,10 @@ final class ReadGroupExecution {
         Thread.startVirtualThread(() -> {
             Runnable next = () -> probeAllBut(new BitSet());
             try {
-                BitSet empty = groups.findEmpty(streams, probe);
+                BitSet empty = groups.findStreamsWithoutEntries(streams, probe);
                 next = () -> probeAllBut(empty);
-            } catch (RefusedException e) {
-                next = () -> fail(e.text());
+            } catch (CommandRejectedException e) {
+                next = () -> fail(e.errorReply());
             } finally {
                 connection.resumeAfter(next);
             }
@@ -248,18 +248,19 @@ final class ReadGroupExecution {
         }
         CompletableFuture<Boolean> next = new CompletableFuture<>();
         ticket = next;
-        guard.watch(onCutOff);
+        guard.addIsolationListener(onIsolated);
         mode = Mode.READ;
         take = takeFor(/* streamCount= */ 1);
         pendingResults = 1;
         for (int index = 0; index < sources.size() && !next.isDone(); index++) {
-            groups.lineUp(sources.get(index).stream(), callFor(index).asWaiter(next));
+            groups.enqueueBlockedConsumer(
+                    sources.get(index).stream(), callFor(index).asWaiter(next));
         }
         frontEnd.metrics().setBlocked(connection.session().id(), /* isBlocked= */ true);
     }
 
     /** May be called from any thread. */
-    private void onCutOff() {
+    private void onIsolated() {
         connection.resumeAfter(() -> endWait(ErrorReplies.of(new Failure.NoMajority())));
     }
 
@@ -281,7 +282,7 @@ final class ReadGroupExecution {
             timer.cancel(false);
         }
         if (ticket != null) {
-            guard.unwatch(onCutOff);
+            guard.removeIsolationListener(onIsolated);
             frontEnd.metrics().setBlocked(connection.session().id(), /* isBlocked= */ false);
         }
         String problem = error;
@@ -307,20 +308,20 @@ final class ReadGroupExecution {
         RespWriter out = reply.writerTo(frames);
         boolean isMap = out.version() == RespVersion.RESP3;
         if (isMap) {
-            out.mapHeader(indexes.length);
+            out.writeMapHeader(indexes.length);
         } else {
-            out.arrayHeader(indexes.length);
+            out.writeArrayHeader(indexes.length);
         }
         for (int index : indexes) {
             if (!isMap) {
-                out.arrayHeader(2);
+                out.writeArrayHeader(2);
             }
-            out.bulk(sources.get(index).stream().utf8());
+            out.writeBulkString(sources.get(index).stream().utf8());
             RespBuffer entries = taken.get(index);
             if (entries == null) {
-                out.arrayHeader(0);
+                out.writeArrayHeader(0);
             } else {
-                out.frames(entries);
+                out.writeFrames(entries);
                 entries.release();
             }
         }

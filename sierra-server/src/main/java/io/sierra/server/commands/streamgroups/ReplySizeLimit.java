@@ -3,7 +3,7 @@ package io.sierra.server.commands.streamgroups;
 import io.netty.buffer.ByteBufUtil;
 import io.sierra.consumers.streamgroups.LoadedConsumerGroups;
 import io.sierra.server.connection.FrontEndOptions;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 
 /**
  * Limits the size of a reply that cannot be paginated. A client would take a shortened reply for a
@@ -46,7 +46,7 @@ final class ReplySizeLimit {
     /** Counts part of the reply. The first part may have any size. */
     void add(long lengthBytes) {
         if (bytes > 0 && bytes + lengthBytes > limitBytes) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "OOM the reply would exceed the %d bytes that limits.memory_bytes allows: %s"
                             .formatted(limitBytes, advice));
         }

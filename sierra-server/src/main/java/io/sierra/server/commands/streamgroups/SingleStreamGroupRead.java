@@ -66,12 +66,12 @@ final class SingleStreamGroupRead implements GroupCall {
     }
 
     @Override
-    public boolean needsLatest() {
+    public boolean needsReadBarrier() {
         return source.after() != null;
     }
 
     @Override
-    public @Nullable GroupRequest plan(CallBatch round) throws IOException {
+    public @Nullable GroupRequest planRequest(CallBatch round) throws IOException {
         StreamGroup group = round.groups().group(take.group());
         if (group == null || mode == Mode.PROBE) {
             return null;
@@ -84,7 +84,7 @@ final class SingleStreamGroupRead implements GroupCall {
     }
 
     private boolean isOverLimit(CallBatch round) {
-        return source.after() == null && round.isOverLimit(take);
+        return source.after() == null && round.isPendingLimitReached(take);
     }
 
     /** Returns the request that delivers entries, or null if no entries are available. */
@@ -107,8 +107,8 @@ final class SingleStreamGroupRead implements GroupCall {
         long first =
                 new PendingRangeBound(after, /* isExclusive= */ true)
                         .first(groups.stream(), group.pending());
-        return group.pending().of(take.consumer()).tailMap(first, true).values().stream()
-                .filter(pending -> !(pending.isSetAside() && groups.setsAside()))
+        return group.pending().entriesOf(take.consumer()).tailMap(first, true).values().stream()
+                .filter(pending -> !(pending.isSetAside() && groups.parks()))
                 .findFirst()
                 .orElse(null);
     }
@@ -124,7 +124,7 @@ final class SingleStreamGroupRead implements GroupCall {
     }
 
     @Override
-    public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
+    public boolean reply(CallBatch round, GroupRequestResult outcome) throws IOException {
         if (outcome.deliveries().isEmpty()) {
             return false; // other consumers took the entries, but there may be more
         }
@@ -146,11 +146,11 @@ final class SingleStreamGroupRead implements GroupCall {
     }
 
     @Override
-    public void answer(CallBatch round) throws IOException {
+    public void reply(CallBatch round) throws IOException {
         StreamGroup group = round.groups().group(take.group());
         if (group == null) {
             fail(
-                    AbstractStreamGroupCommand.noGroup(source.stream(), take.group()).text()
+                    AbstractStreamGroupCommand.noGroup(source.stream(), take.group()).errorReply()
                             + " in XREADGROUP with GROUP option");
             return;
         }

@@ -15,8 +15,8 @@ import io.sierra.server.commands.streams.ResolvedStream;
 import io.sierra.server.connection.ChunkedReadRequest;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RedisEntryReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventReader;
@@ -57,7 +57,7 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
         boolean isOfGroups = words.takeKeyword("GROUPS");
         boolean isOfConsumers = !isOfGroups && words.takeKeyword("CONSUMERS");
         if (!isOfGroups && !isOfConsumers && !words.takeKeyword("STREAM")) {
-            throw words.unexpected("STREAM, GROUPS or CONSUMERS");
+            throw words.unexpectedArgumentError("STREAM, GROUPS or CONSUMERS");
         }
         StreamId streamId = words.takeStreamId("stream id");
         StreamGroupManager groups = client.commands().streamGroups();
@@ -66,7 +66,7 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
                         ? ofGroups(
                                 groups,
                                 GroupInfoWriter::groups,
-                                (_, _, out, _) -> out.arrayHeader(0))
+                                (_, _, out, _) -> out.writeArrayHeader(0))
                         : isOfConsumers
                                 ? takeGroup(words, groups)
                                 : takeStreamDetail(words, groups);
@@ -75,7 +75,7 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
                 streamId,
                 (stream, context, out, gap) -> {
                     if (stream == null) {
-                        throw new RefusedException("ERR no such key");
+                        throw new CommandRejectedException("ERR no such key");
                     }
                     detail.write(stream, context, out, gap);
                 });
@@ -85,17 +85,17 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
     private static StreamReplyWriter ofGroups(
             StreamGroupManager groups, GroupReplyWriter detail, StreamReplyWriter otherwise) {
         return (stream, context, out, gap) -> {
-            if (!StreamGroupManager.hasLog(
+            if (!StreamGroupManager.hasRequestLog(
                     stream.id(), stream.key(), context.reader(), stream.watermark())) {
                 otherwise.write(stream, context, out, gap);
                 return;
             }
-            if (!ReadCancellation.hasOwnThread()) {
+            if (!ReadCancellation.isOnDedicatedThread()) {
                 throw new WouldBlockException(); // the groups may be waiting for an append
             }
             RespVersion version = out.version();
-            out.frames(
-                    groups.<ByteBuf>ask(
+            out.writeFrames(
+                    groups.<ByteBuf>query(
                             stream.id(),
                             stored -> {
                                 ByteBuf encoded = Unpooled.buffer();
@@ -121,8 +121,8 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
             StreamReplyWriter number =
                     ofGroups(
                             groups,
-                            (stored, out) -> out.integer(stored.all().size()),
-                            (_, _, out, _) -> out.integer(0));
+                            (stored, out) -> out.writeInteger(stored.all().size()),
+                            (_, _, out, _) -> out.writeInteger(0));
             return (stream, context, out, gap) -> ends(stream, number, context, out, gap);
         }
         long given =
@@ -134,13 +134,13 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
                 ofGroups(
                         groups,
                         (stored, out) -> GroupInfoWriter.inFull(stored, count, out),
-                        (_, _, out, _) -> out.arrayHeader(0));
+                        (_, _, out, _) -> out.writeArrayHeader(0));
         return (stream, context, out, gap) -> {
-            out.mapHeader(9);
+            out.writeMapHeader(9);
             summary(stream, context, out);
-            out.bulk("entries");
+            out.writeBulkString("entries");
             EntryRangeRead.write(stream, ResolvedStream.OLDEST_FIRST, count, context, out, gap);
-            out.bulk("groups");
+            out.writeBulkString("groups");
             inFull.write(stream, context, out, gap);
         };
     }
@@ -152,9 +152,9 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
             RespWriter out,
             Consumer<ChunkedReadRequest> gap)
             throws IOException {
-        out.mapHeader(10);
+        out.writeMapHeader(10);
         summary(stream, context, out);
-        out.bulk("groups");
+        out.writeBulkString("groups");
         groups.write(stream, context, out, gap);
         entry("first-entry", stream, ResolvedStream.OLDEST_FIRST, context.reader(), out);
         entry("last-entry", stream, ResolvedStream.NEWEST_FIRST, context.reader(), out);
@@ -164,24 +164,26 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
     private static void summary(ResolvedStream stream, ReadContext context, RespWriter out)
             throws IOException {
         EventReader reader = context.reader();
-        number("length", stream.length(context), out);
+        number("length", stream.eventCount(context), out);
         number("radix-tree-keys", 1, out);
         number("radix-tree-nodes", 2, out);
-        out.bulk("last-generated-id");
-        out.bulk(lastId(stream, reader));
-        out.bulk("max-deleted-entry-id");
-        out.bulk(NO_ID);
+        out.writeBulkString("last-generated-id");
+        out.writeBulkString(lastId(stream, reader));
+        out.writeBulkString("max-deleted-entry-id");
+        out.writeBulkString(NO_ID);
         number("entries-added", stream.lastVersion() + 1, out);
-        out.bulk("recorded-first-entry-id");
-        out.bulk(
-                stream.first(ResolvedStream.OLDEST_FIRST, reader, RedisEntryReplies::id)
+        out.writeBulkString("recorded-first-entry-id");
+        out.writeBulkString(
+                stream.mapFirstEvent(
+                                ResolvedStream.OLDEST_FIRST, reader, RedisEntryReplies::entryId)
                         .orElse(NO_ID));
     }
 
     /** Returns the id of the last entry, even if a trim has removed that entry. */
     private static String lastId(ResolvedStream stream, EventReader reader) throws IOException {
         Optional<String> id =
-                stream.first(ResolvedStream.NEWEST_FIRST, reader, RedisEntryReplies::id);
+                stream.mapFirstEvent(
+                        ResolvedStream.NEWEST_FIRST, reader, RedisEntryReplies::entryId);
         return id.isPresent()
                 ? id.get()
                 : new EntryIdResolver(reader, stream.id(), stream.key(), stream.watermark())
@@ -190,24 +192,24 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
     }
 
     private static void number(String name, long value, RespWriter out) {
-        out.bulk(name);
-        out.integer(value);
+        out.writeBulkString(name);
+        out.writeInteger(value);
     }
 
     private static void entry(
             String name, ResolvedStream stream, ScanRange order, EventReader reader, RespWriter out)
             throws IOException {
-        out.bulk(name);
+        out.writeBulkString(name);
         Optional<Boolean> written =
-                stream.first(
+                stream.mapFirstEvent(
                         order,
                         reader,
                         event -> {
-                            RedisEntryReplies.entry(event, out);
+                            RedisEntryReplies.writeEntry(event, out);
                             return true;
                         });
         if (written.isEmpty()) {
-            out.nullValue();
+            out.writeNull();
         }
     }
 }

@@ -19,9 +19,9 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.commands.streams.EntryIdResolver;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
-import io.sierra.server.resp.RefusedException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +47,7 @@ final class XGroupCommand extends AbstractStreamGroupCommand {
 
     /** Builds the request of a subcommand from the current state of the stream. */
     private interface RequestFactory {
-        GroupRequest in(GroupStreamView stream) throws IOException;
+        GroupRequest create(GroupStreamView stream) throws IOException;
     }
 
     private record ParsedSubcommand(
@@ -55,12 +55,12 @@ final class XGroupCommand extends AbstractStreamGroupCommand {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         if (words.isHelp()) {
-            List<String> lines = words.help();
+            List<String> lines = words.helpLines();
             return new Request.Now(() -> {
-                client.reply().arrayHeader(lines.size());
-                lines.forEach(line -> client.reply().bulk(line));
+                client.replyWriter().writeArrayHeader(lines.size());
+                lines.forEach(line -> client.replyWriter().writeBulkString(line));
             });
         }
         if (words.takeKeyword("DESTROYALL")) {
@@ -89,29 +89,32 @@ final class XGroupCommand extends AbstractStreamGroupCommand {
 
     /** Keeps rules such as {@code +xgroup -xgroup|destroy} from allowing the deletion of groups. */
     private static void requireDestroyPermission(CommandDispatcher client) {
-        User user = client.access().limits();
+        User user = client.permissions().userIfRestricted();
         if (user != null && !user.mayRun("xgroup|destroy")) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "NOPERM User %s has no permissions to run the 'xgroup|destroy' command"
-                            .formatted(client.access().userName()));
+                            .formatted(client.permissions().userName()));
         }
     }
 
     private static void destroyAll(StreamId stream, CommandDispatcher client) {
         StreamGroupManager groups = client.commands().streamGroups();
         GroupCallReply reply =
-                begin(client, GroupCallReply.Kind.EXCLUSIVE, client.connection().requestBytes());
+                begin(
+                        client,
+                        GroupCallReply.Kind.EXCLUSIVE,
+                        client.connection().lastRequestBytes());
         Thread.startVirtualThread(() -> {
             try {
                 if (groups.destroyAll(stream)) {
-                    reply.send(out -> out.simple("OK"));
+                    reply.send(out -> out.writeSimpleString("OK"));
                 } else {
-                    reply.refuse(NO_STREAM);
+                    reply.reject(NO_STREAM);
                 }
-            } catch (RefusedException e) {
-                reply.refuse(e.text());
+            } catch (CommandRejectedException e) {
+                reply.reject(e.errorReply());
             } catch (IOException | RuntimeException e) {
-                reply.refuse(ErrorReplies.of(ReadExceptionMapper.of(e)));
+                reply.reject(ErrorReplies.of(ReadExceptionMapper.toFailure(e)));
             }
         });
     }
@@ -122,7 +125,7 @@ final class XGroupCommand extends AbstractStreamGroupCommand {
                 return subcommand;
             }
         }
-        throw new RefusedException(
+        throw new CommandRejectedException(
                 "ERR unknown subcommand '%s'. Try XGROUP HELP."
                         .formatted(TextExcerpt.of(words.request().bytes(1))));
     }
@@ -148,10 +151,11 @@ final class XGroupCommand extends AbstractStreamGroupCommand {
             } else if (takeOption(words, "ENTRIESREAD")) {
                 given = takeNumber(words, NO_INTEGER);
                 if (given < GroupDeliveryPosition.UNKNOWN) {
-                    throw new RefusedException("ERR value for ENTRIESREAD must be positive or -1");
+                    throw new CommandRejectedException(
+                            "ERR value for ENTRIESREAD must be positive or -1");
                 }
             } else {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         "ERR unknown subcommand or wrong number of arguments for '%s'. Try XGROUP HELP."
                                 .formatted(TextExcerpt.of(words.request().bytes(1))));
             }
@@ -171,12 +175,12 @@ final class XGroupCommand extends AbstractStreamGroupCommand {
     static GroupDeliveryPosition positionAfter(EntryId id, GroupStreamView stream, long entriesRead)
             throws IOException {
         EntryIdResolver positions = PendingRangeBound.positionsIn(stream);
-        long read = Math.min(entriesRead, stream.end());
+        long read = Math.min(entriesRead, stream.nextVersion());
         if (!id.equals(EntryId.MAX)) {
-            return new GroupDeliveryPosition(positions.after(id), entryOf(id), read);
+            return new GroupDeliveryPosition(positions.firstVersionAfter(id), entryOf(id), read);
         }
         return new GroupDeliveryPosition(
-                stream.end(), entryOf(positions.lastId(stream.end() - 1)), read);
+                stream.nextVersion(), entryOf(positions.lastId(stream.nextVersion() - 1)), read);
     }
 
     private static final class ChangeCall extends SingleReplyCall {
@@ -188,39 +192,40 @@ final class XGroupCommand extends AbstractStreamGroupCommand {
         }
 
         @Override
-        public @Nullable GroupRequest plan(CallBatch round) throws IOException {
+        public @Nullable GroupRequest planRequest(CallBatch round) throws IOException {
             GroupStreamView stream = round.groups().stream();
             boolean isNew = change.subcommand() == Subcommand.CREATE;
             boolean hasGroup = round.groups().group(change.group()) != null;
             if (isNew == hasGroup || !(stream.exists() || change.makesStream())) {
                 return null;
             }
-            return change.plan().in(stream);
+            return change.plan().create(stream);
         }
 
         @Override
-        public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
-            if (outcome.isRefused()) {
-                answer(round);
+        public boolean reply(CallBatch round, GroupRequestResult outcome) throws IOException {
+            if (outcome.isRejected()) {
+                reply(round);
             } else if (change.subcommand() == Subcommand.CREATE
                     || change.subcommand() == Subcommand.SETID) {
-                reply.send(out -> out.simple("OK"));
+                reply.send(out -> out.writeSimpleString("OK"));
             } else {
-                reply.send(out -> out.integer(outcome.count()));
+                reply.send(out -> out.writeInteger(outcome.count()));
             }
             return true;
         }
 
         @Override
-        public void answer(CallBatch round) throws IOException {
+        public void reply(CallBatch round) throws IOException {
             GroupStreamView stream = round.groups().stream();
             if (!stream.exists()) {
-                throw new RefusedException(NO_STREAM);
+                throw new CommandRejectedException(NO_STREAM);
             }
             switch (change.subcommand()) {
                 case CREATE ->
-                        throw new RefusedException("BUSYGROUP Consumer Group name already exists");
-                case DESTROY -> reply.send(out -> out.integer(0));
+                        throw new CommandRejectedException(
+                                "BUSYGROUP Consumer Group name already exists");
+                case DESTROY -> reply.send(out -> out.writeInteger(0));
                 case SETID, CREATECONSUMER, DELCONSUMER ->
                         throw GroupInfoWriter.noSuchGroup(stream.id(), change.group());
             }

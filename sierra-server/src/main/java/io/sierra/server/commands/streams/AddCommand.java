@@ -17,7 +17,7 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.AppendReplyFormat;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.bucket.XaddIdFailures;
 import java.io.IOException;
@@ -33,7 +33,7 @@ final class AddCommand implements ServerCommand {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         XaddArguments add = new XaddArguments(words);
         NewEvent event = add.takeEvent(bytes -> reserve(bytes, client.connection()));
         if (words.options().strictVersioning() && add.id().version() == RequestedEntryId.ANY) {
@@ -59,9 +59,10 @@ final class AddCommand implements ServerCommand {
 
     private static void reserve(long payloadBytes, ClientConnection connection) {
         Failure noMemory =
-                connection.takeMemory(payloadBytes, connection.requestBytes() + payloadBytes);
+                connection.reserveMemory(
+                        payloadBytes, connection.lastRequestBytes() + payloadBytes);
         if (noMemory != null) {
-            throw new RefusedException(noMemory);
+            throw new CommandRejectedException(noMemory);
         }
     }
 
@@ -82,18 +83,22 @@ final class AddCommand implements ServerCommand {
         @Override
         public void write(Command.Write command, Appended appended, int leader, RespWriter out) {
             AppendedEvent stored = appended.events().getFirst();
-            out.bulk(new EntryId(stored.timestampMillis(), stored.streamVersion()).toString());
+            out.writeBulkString(
+                    new EntryId(stored.timestampMillis(), stored.streamVersion()).toString());
             if (appended.firstPartitionSequence() < repeatsBelow) {
                 client.commands()
                         .streamGroups()
-                        .onRepeatedAdd(
+                        .onDuplicateXadd(
                                 event.streamId(),
                                 new TrackedEntry(stored.timestampMillis(), stored.streamVersion()));
             }
             if (trimArguments != null
                     && !tryRequestTrim(
                             trimArguments, command.partitionKey(), stored.streamVersion())) {
-                client.commands().info().untrimmed().add(event.streamId());
+                client.commands()
+                        .infoReplyBuilder()
+                        .ignoredTrimOptionCounter()
+                        .add(event.streamId());
             }
         }
 
@@ -123,7 +128,8 @@ final class AddCommand implements ServerCommand {
             long watermark = node.reader().watermark(node.partitioning().partitionOf(key));
             return Math.min(
                     nextVersion,
-                    new EntryIdResolver(node.reader(), streamId, key, watermark).from(minId));
+                    new EntryIdResolver(node.reader(), streamId, key, watermark)
+                            .firstVersionAtOrAfter(minId));
         }
 
         @Override
@@ -138,7 +144,7 @@ final class AddCommand implements ServerCommand {
             if (actual == null) {
                 return null;
             }
-            if (isNil(failure)) {
+            if (repliesWithNil(failure)) {
                 return "ERR no such key";
             }
             long next = actual.isEmpty() ? 0 : actual.streamVersion() + 1;
@@ -151,11 +157,12 @@ final class AddCommand implements ServerCommand {
         }
 
         private Failure.InvalidArgument notNextVersion() {
-            return XaddIdFailures.notNextVersion(MonotonicTimestamp.plain(id.time()), id.version());
+            return XaddIdFailures.versionMismatchError(
+                    MonotonicTimestamp.plain(id.time()), id.version());
         }
 
         @Override
-        public boolean isNil(Failure failure) {
+        public boolean repliesWithNil(Failure failure) {
             CurrentVersion actual = unexpectedVersionIn(failure);
             return !mayCreateStream && actual != null && actual.isEmpty();
         }

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.streams;
 
 import io.sierra.server.commands.ArgumentCursor;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.text.UnsignedLongParser;
 import io.sierra.storage.read.EventView;
 import java.util.Arrays;
@@ -29,7 +29,7 @@ public record EntryId(long millis, long version) implements Comparable<EntryId> 
         byte[] word = words.peekWord();
         EntryId id = word == null ? null : parse(word, /* missingVersion= */ 0);
         if (id == null) {
-            throw invalid();
+            throw invalidIdError();
         }
         words.skip();
         return id;
@@ -50,13 +50,14 @@ public record EntryId(long millis, long version) implements Comparable<EntryId> 
         return millis < 0 || version < 0 ? null : new EntryId(millis, version);
     }
 
-    public static RefusedException invalid() {
-        return new RefusedException("ERR Invalid stream ID specified as stream command argument");
+    public static CommandRejectedException invalidIdError() {
+        return new CommandRejectedException(
+                "ERR Invalid stream ID specified as stream command argument");
     }
 
     private static long numberIn(byte[] text, int start, int end) {
         byte[] digits = Arrays.copyOfRange(text, start, end);
-        return UnsignedLongParser.isValid(digits) ? UnsignedLongParser.parseCut(digits) : -1;
+        return UnsignedLongParser.isValid(digits) ? UnsignedLongParser.parseClamped(digits) : -1;
     }
 
     @Override

@@ -56,20 +56,20 @@ public final class EntryIdResolver {
     }
 
     /** Creates a resolver for a reader thread; long searches move to a dedicated thread. */
-    public static EntryIdResolver inRead(
+    public static EntryIdResolver forReaderThread(
             ReadContext context, StreamId streamId, PartitionKey key, long watermark) {
         return new EntryIdResolver(
                 context.reader(), streamId, key, watermark, /* isInRead= */ true);
     }
 
     /** Returns true if an entry, even an erased one, has exactly this time and version. */
-    public boolean has(EntryId id) throws IOException {
+    public boolean hasEntry(EntryId id) throws IOException {
         return id.equals(idOf(id.version()));
     }
 
     /** Returns the id of the entry at a version, or null if there is no such entry. */
     public @Nullable EntryId idOf(long version) throws IOException {
-        return FirstEventReader.inStream(
+        return FirstEventReader.readFromStream(
                         reader,
                         streamId,
                         key,
@@ -89,55 +89,60 @@ public final class EntryIdResolver {
         if (id != null) {
             return id;
         }
-        long millis = reader.trimHistory(streamId, key, watermark).latestMillis();
+        long millis = reader.latestTrimMetadata(streamId, key, watermark).latestMillis();
         return millis == TrimTombstoneMetadata.UNKNOWN
                 ? EntryId.MIN
                 : new EntryId(millis, lastVersion);
     }
 
     /** Returns the first version after an id, or the stream's next version if no entry follows. */
-    public long after(EntryId id) throws IOException {
-        return orEnd(findAfter(id));
+    public long firstVersionAfter(EntryId id) throws IOException {
+        return orEnd(firstVersionAfterOrAhead(id));
     }
 
-    /** Like {@link #after}, but includes an entry with exactly this id. */
-    public long from(EntryId id) throws IOException {
+    /** Like {@link #firstVersionAfter}, but includes an entry with exactly this id. */
+    public long firstVersionAtOrAfter(EntryId id) throws IOException {
         if (id.equals(EntryId.MIN)) {
             return 0;
         }
-        return has(id) || isTrimmed(id) ? id.version() : after(id);
+        return hasEntry(id) || isTrimmed(id) ? id.version() : firstVersionAfter(id);
     }
 
-    /** Like {@link #after}, but returns {@link #AHEAD} if the id lies beyond the stream's end. */
-    public long findAfter(EntryId id) throws IOException {
+    /**
+     * Like {@link #firstVersionAfter}, but returns {@link #AHEAD} if the id lies beyond the
+     * stream's end.
+     */
+    public long firstVersionAfterOrAhead(EntryId id) throws IOException {
         long known = afterKnownEntry(id);
-        return known != AHEAD ? known : firstGreater(id, /* firstVersion= */ 0);
+        return known != AHEAD ? known : firstVersionWithGreaterId(id, /* firstVersion= */ 0);
     }
 
     /** Returns the first version from {@code firstVersion} with a greater id, or {@link #AHEAD}. */
-    public long firstGreater(EntryId id, long firstVersion) throws IOException {
+    public long firstVersionWithGreaterId(EntryId id, long firstVersion) throws IOException {
         GreaterIdSearch search = new GreaterIdSearch(id, firstVersion);
         for (int parts = 1; !advance(search); parts++) {
             if (isInRead) {
-                ReadContext.requirePatience(parts);
+                ReadContext.checkLongRunningRead(parts);
             }
         }
         return search.found();
     }
 
     /**
-     * Like {@link #findAfter}, but also returns {@link #AHEAD} if a {@link GreaterIdSearch} is
-     * needed.
+     * Like {@link #firstVersionAfterOrAhead}, but also returns {@link #AHEAD} if a {@link
+     * GreaterIdSearch} is needed.
      */
     long afterKnownEntry(EntryId id) throws IOException {
         if (id.equals(EntryId.MIN)) {
             return 0;
         }
-        if (has(id) || isTrimmed(id)) {
+        if (hasEntry(id) || isTrimmed(id)) {
             return id.version() + 1;
         }
         EntryId previous = new EntryId(id.millis(), id.version() - 1);
-        return id.version() > 0 && (has(previous) || isTrimmed(previous)) ? id.version() : AHEAD;
+        return id.version() > 0 && (hasEntry(previous) || isTrimmed(previous))
+                ? id.version()
+                : AHEAD;
     }
 
     /** Returns true if the id could belong to a trimmed entry, whose exact time is lost. */
@@ -146,7 +151,7 @@ public final class EntryIdResolver {
                 || id.version() > reader.streamVersion(streamId, key, watermark)) {
             return false;
         }
-        long latest = reader.trimHistory(streamId, key, watermark).latestMillis();
+        long latest = reader.latestTrimMetadata(streamId, key, watermark).latestMillis();
         // Release 0.2.0 wrote tombstones without a time. An id that is only a time has version 0.
         return latest == TrimTombstoneMetadata.UNKNOWN ? id.version() > 0 : id.millis() <= latest;
     }

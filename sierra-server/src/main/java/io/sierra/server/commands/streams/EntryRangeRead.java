@@ -4,8 +4,8 @@ import io.sierra.server.commands.events.RedisEntryPageWriter;
 import io.sierra.server.commands.events.ReplyPageWriter;
 import io.sierra.server.connection.ChunkedReadRequest;
 import io.sierra.server.connection.ReadContext;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.EntryFieldsCodec;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventView;
@@ -38,18 +38,18 @@ public record EntryRangeRead(ResolvedStream stream, ScanRange range, int count)
             RespWriter out,
             Consumer<ChunkedReadRequest> gap)
             throws IOException {
-        RespBuffer entries = context.newPageFrames();
+        RespBuffer entries = context.newPageBuffer();
         Scan scan = new Scan(stream, range, count, context);
         try {
             ReplyPageWriter page =
                     new RedisEntryPageWriter(
                             entries, out.version(), context.pageBytes(), context.longFromBytes());
-            while (scan.hasMore() && !page.isCut()) {
+            while (scan.hasMore() && !page.isTruncated()) {
                 scan.step(page);
             }
-            if (!page.isCut()) {
-                out.arrayHeader(page.count());
-                out.frames(entries);
+            if (!page.isTruncated()) {
+                out.writeArrayHeader(page.eventCount());
+                out.writeFrames(entries);
                 return;
             }
         } finally {
@@ -59,17 +59,17 @@ public record EntryRangeRead(ResolvedStream stream, ScanRange range, int count)
             scan.step(_ -> true);
         }
         if (scan.taken > Integer.MAX_VALUE) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR the range has too many entries for one reply: use COUNT");
         }
-        out.arrayHeader((int) scan.taken);
+        out.writeArrayHeader((int) scan.taken);
         gap.accept(new EntryRangeRead(stream, scan.takenRange(), (int) scan.taken));
     }
 
     @Override
-    public void answer(ReadContext context, RespWriter out, Consumer<ChunkedReadRequest> gap)
+    public void writeReply(ReadContext context, RespWriter out, Consumer<ChunkedReadRequest> gap)
             throws IOException {
-        RespBuffer entries = context.newFrames();
+        RespBuffer entries = context.newBuffer();
         try {
             Scan scan = new Scan(stream, range, count, context);
             int maxBytes = Math.min(PIECE_BYTES, context.pageBytes());
@@ -79,11 +79,11 @@ public record EntryRangeRead(ResolvedStream stream, ScanRange range, int count)
             boolean isComplete = scan.taken == count;
             boolean isAtEnd = scan.last == (range.isBackwards() ? range.first() : range.last());
             if (isComplete ? !isAtEnd : !scan.hasMore()) {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         "ERR entries of stream %s were trimmed or erased during the reply"
                                 .formatted(stream.id()));
             }
-            out.frames(entries);
+            out.writeFrames(entries);
             if (!isComplete) {
                 gap.accept(
                         new EntryRangeRead(
@@ -128,7 +128,7 @@ public record EntryRangeRead(ResolvedStream stream, ScanRange range, int count)
 
         /** Offers entries to a visitor. An entry that it declines begins the next step. */
         void step(EventVisitor visitor) throws IOException {
-            ReadContext.requirePatience(steps++);
+            ReadContext.checkLongRunningRead(steps++);
             declined = ScanRange.NO_MORE;
             stepBytes = 0;
             long resume =

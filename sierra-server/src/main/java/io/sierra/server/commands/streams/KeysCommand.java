@@ -8,7 +8,7 @@ import io.sierra.server.commands.events.VisibleStreamLister;
 import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.text.GlobPattern;
 import io.sierra.storage.read.StreamListPage;
@@ -25,32 +25,33 @@ final class KeysCommand implements ServerCommand.NonTransactional {
         GlobPattern pattern = GlobArgumentParser.parse(words.takeText("pattern"));
         words.requireEnd();
         return new FindKeys(
-                pattern, client.frontEnd().options().buffers().memoryBytes() / MEMORY_FRACTION);
+                pattern,
+                client.connectionServices().options().buffers().memoryBytes() / MEMORY_FRACTION);
     }
 
     private record FindKeys(GlobPattern pattern, long limitBytes)
             implements ClientReadRequest.Listing {
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             MatchingStreamIdCollector found = new MatchingStreamIdCollector(pattern);
-            StreamNameRange rest = new StreamNameRange(pattern.literalStart(), new byte[] {});
+            StreamNameRange rest = new StreamNameRange(pattern.literalPrefix(), new byte[] {});
             boolean hasMore = true;
             for (int parts = 0; hasMore; parts++) {
-                ReadContext.requirePatience(parts);
+                ReadContext.checkLongRunningRead(parts);
                 StreamListPage page =
-                        VisibleStreamLister.page(rest, VisibleStreamLister.MAX_LISTED, context);
+                        VisibleStreamLister.listPage(rest, VisibleStreamLister.MAX_LISTED, context);
                 found.addAll(page);
                 if (found.count() > MAX_KEYS) {
-                    throw new RefusedException(
+                    throw new CommandRejectedException(
                             "ERR more than " + MAX_KEYS + " streams match, use SCAN");
                 }
                 if (found.heldBytes() > limitBytes) {
-                    throw new RefusedException(
+                    throw new CommandRejectedException(
                             "OOM the reply would exceed the %d bytes that limits.memory_bytes allows: use SCAN"
                                     .formatted(limitBytes));
                 }
                 hasMore = page.hasMore();
-                rest = hasMore ? rest.after(page.goesOnAfter().orElseThrow().utf8()) : rest;
+                rest = hasMore ? rest.after(page.resumeAfter().orElseThrow().utf8()) : rest;
             }
             found.write(out);
         }

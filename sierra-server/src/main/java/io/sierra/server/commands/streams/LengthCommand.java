@@ -15,6 +15,6 @@ final class LengthCommand implements ServerCommand.NonTransactional {
         return new RedisStreamRead(
                 streamId,
                 (stream, context, out, _) ->
-                        out.integer(stream == null ? 0 : stream.length(context)));
+                        out.writeInteger(stream == null ? 0 : stream.eventCount(context)));
     }
 }

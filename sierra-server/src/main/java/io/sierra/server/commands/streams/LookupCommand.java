@@ -12,7 +12,7 @@ import io.sierra.server.connection.ReadConsistency;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.text.Utf8;
 import java.io.IOException;
@@ -43,12 +43,12 @@ final class LookupCommand implements ServerCommand {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         String command = words.command();
         List<StreamId> streams = streamsIn(words.request());
         return streams.isEmpty()
                         || (command.equals("get") && skipsGet(streams.getFirst(), client.node()))
-                ? new Request.Now(() -> write(command, /* found= */ 0, client.reply()))
+                ? new Request.Now(() -> write(command, /* found= */ 0, client.replyWriter()))
                 : new KeyLookup(command, streams);
     }
 
@@ -94,22 +94,22 @@ final class LookupCommand implements ServerCommand {
         }
 
         @Override
-        public boolean isOfOneInstant() {
+        public boolean needsConsistentCut() {
             return true;
         }
 
         @Override
-        public boolean isPage() {
+        public boolean mayHaveLargeReply() {
             return false;
         }
 
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             long[] currentEnds = new long[context.ends().length];
             Arrays.setAll(currentEnds, id -> context.isCurrent(id) ? context.ends()[id] : 0);
             int found = 0;
             for (int i = 0; i < streams.size(); i++) {
-                ReadContext.requirePatience(i / KEYS_PER_STEP);
+                ReadContext.checkLongRunningRead(i / KEYS_PER_STEP);
                 found += exists(streams.get(i), currentEnds, context) ? 1 : 0;
             }
             if (found < streams.size()) {
@@ -124,20 +124,20 @@ final class LookupCommand implements ServerCommand {
             PartitionKey key = context.node().keyRule().keyOf(stream);
             long watermark = ends[context.node().partitioning().partitionOf(key)];
             return context.reader().hasStream(stream, ends)
-                    || StreamGroupManager.hasLog(stream, key, context.reader(), watermark);
+                    || StreamGroupManager.hasRequestLog(stream, key, context.reader(), watermark);
         }
     }
 
     private static void write(String command, int found, RespWriter out) {
         switch (command) {
-            case "exists" -> out.integer(found);
-            case "type" -> out.simple(found == 0 ? "none" : "stream");
-            case "ttl" -> out.integer(found == 0 ? NO_KEY : NO_EXPIRY);
+            case "exists" -> out.writeInteger(found);
+            case "type" -> out.writeSimpleString(found == 0 ? "none" : "stream");
+            case "ttl" -> out.writeInteger(found == 0 ? NO_KEY : NO_EXPIRY);
             default -> {
                 if (found > 0) {
-                    throw new RefusedException(WRONG_TYPE);
+                    throw new CommandRejectedException(WRONG_TYPE);
                 }
-                out.nullValue();
+                out.writeNull();
             }
         }
     }

@@ -39,7 +39,7 @@ final class MatchingStreamIdCollector {
     }
 
     void write(RespWriter out) {
-        out.arrayHeader(found.size());
-        found.forEach(stream -> out.bulk(stream.utf8()));
+        out.writeArrayHeader(found.size());
+        found.forEach(stream -> out.writeBulkString(stream.utf8()));
     }
 }

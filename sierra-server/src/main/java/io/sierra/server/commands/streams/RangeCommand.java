@@ -36,11 +36,11 @@ final class RangeCommand implements ServerCommand.NonTransactional {
                 /* isCacheable= */ !isBackwards && times.isEverything(),
                 (stream, context, out, gap) -> {
                     if (stream == null) {
-                        out.arrayHeader(0);
+                        out.writeArrayHeader(0);
                         return;
                     }
                     EntryIdResolver positions =
-                            EntryIdResolver.inRead(
+                            EntryIdResolver.forReaderThread(
                                     context, stream.id(), stream.key(), stream.watermark());
                     long start =
                             first.version() == RangeBound.NONE
@@ -63,7 +63,8 @@ final class RangeCommand implements ServerCommand.NonTransactional {
         RangeBound bound =
                 word == null ? null : RangeBound.parse(new String(word, StandardCharsets.UTF_8));
         if (bound == null) {
-            throw words.unexpected("id of an entry (-, +, milliseconds or milliseconds-version)");
+            throw words.unexpectedArgumentError(
+                    "id of an entry (-, +, milliseconds or milliseconds-version)");
         }
         words.skip();
         return bound;
@@ -106,7 +107,7 @@ final class RangeCommand implements ServerCommand.NonTransactional {
         }
 
         private static long numberOf(String digits) {
-            return UnsignedLongParser.parseCut(utf8(digits));
+            return UnsignedLongParser.parseClamped(utf8(digits));
         }
 
         private static byte[] utf8(String text) {
@@ -115,14 +116,14 @@ final class RangeCommand implements ServerCommand.NonTransactional {
 
         /** Returns the first version at this id, or after this id if {@code isAfter}. */
         long resolve(EntryIdResolver positions, boolean isAfter) throws IOException {
-            if (isExclusive && millis == 0 && version == 0 && !positions.has(EntryId.MIN)) {
+            if (isExclusive && millis == 0 && version == 0 && !positions.hasEntry(EntryId.MIN)) {
                 return 0;
             }
             if (millis == 0 || (millis == Long.MAX_VALUE && version == Long.MAX_VALUE)) {
                 return isAfter ? next(version) : version;
             }
             EntryId id = new EntryId(millis, version);
-            return isAfter ? positions.after(id) : positions.from(id);
+            return isAfter ? positions.firstVersionAfter(id) : positions.firstVersionAtOrAfter(id);
         }
 
         long fromMillis() {

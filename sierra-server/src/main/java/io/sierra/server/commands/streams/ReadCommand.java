@@ -11,7 +11,7 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.subscriptions.ClientPoll;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,7 +27,7 @@ final class ReadCommand implements ServerCommand.NonTransactional {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         long count = 0;
         long blockMillis = Poll.NO_WAIT;
         while (words.remaining() < 2 || !words.takeKeyword("STREAMS")) {
@@ -52,35 +52,37 @@ final class ReadCommand implements ServerCommand.NonTransactional {
             }
             streams.add(
                     new StreamStart(
-                            streamId, words.keyOf(streamId, /* explicitKey= */ null), start));
+                            streamId,
+                            words.resolvePartitionKey(streamId, /* explicitKey= */ null),
+                            start));
         }
         ReadStreams poll =
                 new ReadStreams(streams, count > 0 ? count : Long.MAX_VALUE, blockMillis);
-        return ClientPoll.ofEntries(poll, searches, client);
+        return ClientPoll.xreadRequest(poll, searches, client);
     }
 
-    private static RefusedException unknownOption(ArgumentCursor words) {
+    private static CommandRejectedException unknownOption(ArgumentCursor words) {
         for (String option : List.of("GROUP", "NOACK")) {
             if (words.isKeyword(option)) {
-                return new RefusedException(
+                return new CommandRejectedException(
                         "ERR The %s option is only supported by XREADGROUP. You called XREAD instead."
                                 .formatted(option));
             }
         }
-        return new RefusedException("ERR syntax error");
+        return new CommandRejectedException("ERR syntax error");
     }
 
     private static long takeTimeout(ArgumentCursor words) {
         long millis = RedisIntegerParser.take(words, "timeout");
         if (millis < 0) {
-            throw new RefusedException("ERR timeout is negative");
+            throw new CommandRejectedException("ERR timeout is negative");
         }
         return millis;
     }
 
     private static List<StreamId> takeStreamIds(ArgumentCursor words) {
         if (words.remaining() % 2 != 0) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR Unbalanced 'xread' list of streams: for each stream key an ID, '+', or '$'"
                             + " must be specified.");
         }
@@ -100,7 +102,7 @@ final class ReadCommand implements ServerCommand.NonTransactional {
             return new XReadStartResolver.AtLastEntry();
         }
         if (words.isKeyword(">")) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR The > ID can be specified only when calling XREADGROUP using the GROUP"
                             + " <group> <consumer> option.");
         }

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.streams;
 
 import io.sierra.server.commands.ArgumentCursor;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.nio.charset.StandardCharsets;
 
 /** Parses signed integer arguments of Redis commands, with Redis's error texts. */
@@ -29,7 +29,7 @@ public final class RedisIntegerParser {
         }
     }
 
-    private static RefusedException noInteger(String name) {
-        return new RefusedException("ERR " + name + " is not an integer or out of range");
+    private static CommandRejectedException noInteger(String name) {
+        return new CommandRejectedException("ERR " + name + " is not an integer or out of range");
     }
 }

@@ -29,7 +29,7 @@ public record RedisStreamRead(StreamId streamId, boolean isCacheable, ReplyWrite
     }
 
     @Override
-    public int partitionIn(Node node) {
+    public int partitionId(Node node) {
         return node.partitioning().partitionOf(node.keyRule().keyOf(streamId));
     }
 
@@ -39,12 +39,12 @@ public record RedisStreamRead(StreamId streamId, boolean isCacheable, ReplyWrite
     }
 
     @Override
-    public @Nullable EventReader cachedIn(Node node, long watermark) {
-        return node.reader().cached(streamId, node.keyRule().keyOf(streamId), watermark);
+    public @Nullable EventReader cacheReader(Node node, long watermark) {
+        return node.reader().cachedReader(streamId, node.keyRule().keyOf(streamId), watermark);
     }
 
     @Override
-    public void answer(ReadContext context, RespWriter out, Consumer<ChunkedReadRequest> gap)
+    public void writeReply(ReadContext context, RespWriter out, Consumer<ChunkedReadRequest> gap)
             throws IOException {
         answer.write(ResolvedStream.find(streamId, context), context, out, gap);
     }

@@ -3,7 +3,7 @@ package io.sierra.server.commands.streams;
 import io.sierra.protocol.event.MonotonicTimestamp;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.ArgumentCursor;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.text.TimeParser;
 import io.sierra.server.text.UnsignedLongParser;
 import java.util.Arrays;
@@ -30,7 +30,7 @@ record RequestedEntryId(long time, long version) {
         }
         byte[] word = words.peekWord();
         if (word == null) {
-            throw EntryId.invalid();
+            throw EntryId.invalidIdError();
         }
         int dash = 0;
         while (dash < word.length && word[dash] != '-') {
@@ -38,9 +38,9 @@ record RequestedEntryId(long time, long version) {
         }
         long millis = halfIn(word, 0, dash);
         long version = dash == word.length ? 0 : halfIn(word, dash + 1, word.length);
-        if (millis > 0 && !TimeParser.isOfEvents(millis)) {
-            throw new RefusedException(
-                    "ERR The ID specified in XADD " + TimeParser.outOfRange(millis + " ms"));
+        if (millis > 0 && !TimeParser.isValidEventTime(millis)) {
+            throw new CommandRejectedException(
+                    "ERR The ID specified in XADD " + TimeParser.outOfRangeError(millis + " ms"));
         }
         words.skip();
         return new RequestedEntryId(
@@ -53,9 +53,9 @@ record RequestedEntryId(long time, long version) {
         }
         byte[] digits = Arrays.copyOfRange(word, start, end);
         if (!UnsignedLongParser.isValid(digits)) {
-            throw EntryId.invalid();
+            throw EntryId.invalidIdError();
         }
-        return UnsignedLongParser.parseCut(digits);
+        return UnsignedLongParser.parseClamped(digits);
     }
 
     /** Returns true if the client chose the time. */

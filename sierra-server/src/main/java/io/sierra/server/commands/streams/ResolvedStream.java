@@ -41,12 +41,13 @@ public record ResolvedStream(StreamId id, PartitionKey key, long watermark, long
         if (lastVersion >= 0 && !isDeleted(id, key, lastVersion, context)) {
             return new ResolvedStream(id, key, context.watermark(), lastVersion);
         }
-        if (StreamGroupManager.hasLog(id, key, reader, context.watermark())) { // as after MKSTREAM
+        if (StreamGroupManager.hasRequestLog(
+                id, key, reader, context.watermark())) { // as after MKSTREAM
             return new ResolvedStream(id, key, context.watermark(), lastVersion);
         }
         StreamNameRange range = new StreamNameRange(id.utf8(), NOTHING);
         for (ListedStream listed :
-                VisibleStreamLister.page(range, /* count= */ 1, context).streams()) {
+                VisibleStreamLister.listPage(range, /* count= */ 1, context).streams()) {
             if (listed.streamId().equals(id) && !listed.partitionKey().equals(key)) {
                 context.requireCurrent(listed.partitionId());
                 long end = reader.watermark(listed.partitionId());
@@ -62,11 +63,12 @@ public record ResolvedStream(StreamId id, PartitionKey key, long watermark, long
             StreamId id, PartitionKey key, long lastVersion, ReadContext context)
             throws IOException {
         return context.node().features().contains(FormatFeatures.EXPIRED)
-                && context.reader().generationStart(id, key, context.watermark()) > lastVersion;
+                && context.reader().generationStartVersion(id, key, context.watermark())
+                        > lastVersion;
     }
 
     /** Counts the events. Versions may have gaps, so only the stream catalogue is exact. */
-    public long length(ReadContext context) throws IOException {
+    public long eventCount(ReadContext context) throws IOException {
         Partitioning partitioning = context.node().partitioning();
         long[] ends = new long[partitioning.partitionCount()];
         ends[partitioning.partitionOf(key)] = watermark;
@@ -96,9 +98,9 @@ public record ResolvedStream(StreamId id, PartitionKey key, long watermark, long
     }
 
     /** Maps the first event in the given scan order; the result is empty if the stream is empty. */
-    public <T> Optional<T> first(
+    public <T> Optional<T> mapFirstEvent(
             ScanRange order, EventReader reader, Function<EventView, @Nullable T> mapper)
             throws IOException {
-        return FirstEventReader.inStream(reader, id, key, order, watermark, mapper);
+        return FirstEventReader.readFromStream(reader, id, key, order, watermark, mapper);
     }
 }

@@ -9,7 +9,7 @@ import io.sierra.server.commands.events.VisibleStreamLister;
 import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.text.GlobPattern;
 import io.sierra.storage.read.EventFieldCopier;
@@ -42,7 +42,7 @@ final class ScanKeysCommand implements ServerCommand.NonTransactional {
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
         words.takeNumber("cursor");
-        long cursor = words.number();
+        long cursor = words.lastNumber();
         String pattern = "*";
         long count = DEFAULT_COUNT;
         boolean ofStreams = true;
@@ -54,7 +54,8 @@ final class ScanKeysCommand implements ServerCommand.NonTransactional {
             } else if (words.takeKeyword("TYPE") && words.isUtf8()) {
                 ofStreams = words.takeText("").equalsIgnoreCase("stream");
             } else {
-                throw words.unexpected("MATCH pattern, COUNT number, TYPE type or end of input");
+                throw words.unexpectedArgumentError(
+                        "MATCH pattern, COUNT number, TYPE type or end of input");
             }
         }
         return new ScanKeys(cursor, GlobArgumentParser.parse(pattern), count, ofStreams);
@@ -71,19 +72,19 @@ final class ScanKeysCommand implements ServerCommand.NonTransactional {
     private record ScanKeys(long cursor, GlobPattern pattern, long count, boolean ofStreams)
             implements ClientReadRequest.Listing {
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
             MatchingStreamIdCollector found = new MatchingStreamIdCollector(pattern);
             long next = 0;
             if (ofStreams) {
                 byte[] after = cursor == 0 ? NOTHING : nameAtCursor(context);
-                StreamNameRange range = new StreamNameRange(pattern.literalStart(), after);
+                StreamNameRange range = new StreamNameRange(pattern.literalPrefix(), after);
                 StreamListPage page =
-                        VisibleStreamLister.page(range, Math.max(count, MIN_SCANNED), context);
+                        VisibleStreamLister.listPage(range, Math.max(count, MIN_SCANNED), context);
                 found.addAll(page);
                 next = page.hasMore() ? cursorAfter(page.streams(), context) : 0;
             }
-            out.arrayHeader(2);
-            out.bulk(Long.toUnsignedString(next));
+            out.writeArrayHeader(2);
+            out.writeBulkString(Long.toUnsignedString(next));
             found.write(out);
         }
 
@@ -96,13 +97,13 @@ final class ScanKeysCommand implements ServerCommand.NonTransactional {
             Optional<byte[]> name =
                     sequence < 0 || sequence >= watermark
                             ? Optional.empty()
-                            : FirstEventReader.inPartition(
+                            : FirstEventReader.readFromPartition(
                                     context.reader(),
                                     partitionId,
                                     ScanRange.ascending(sequence, sequence),
                                     watermark,
                                     EventFieldCopier::streamIdBytesOf);
-            return name.orElseThrow(() -> new RefusedException("ERR invalid cursor"));
+            return name.orElseThrow(() -> new CommandRejectedException("ERR invalid cursor"));
         }
     }
 
@@ -119,7 +120,8 @@ final class ScanKeysCommand implements ServerCommand.NonTransactional {
                             reader.watermark(listed.partitionId()),
                             listed.lastVersion());
             Optional<Long> sequence =
-                    stream.first(ResolvedStream.NEWEST_FIRST, reader, EventView::partitionSequence);
+                    stream.mapFirstEvent(
+                            ResolvedStream.NEWEST_FIRST, reader, EventView::partitionSequence);
             if (sequence.isPresent()) {
                 int partitionCount = context.node().partitioning().partitionCount();
                 return sequence.get() * partitionCount + listed.partitionId() + 1;

@@ -21,8 +21,8 @@ final class SizeCommand implements ServerCommand {
 
     private record CountKeys() implements ClientReadRequest.Listing {
         @Override
-        public void answer(ReadContext context, RespWriter out) throws IOException {
-            out.integer(VisibleStreamLister.count("", EventGrouping.NONE, context).streams());
+        public void writeReply(ReadContext context, RespWriter out) throws IOException {
+            out.writeInteger(VisibleStreamLister.count("", EventGrouping.NONE, context).streams());
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.streams;
 
 import io.sierra.server.commands.ArgumentCursor;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +51,7 @@ record TrimArguments(long maxLength, @Nullable EntryId minId, boolean isApproxim
         /** Returns the parsed arguments, or null if neither MAXLEN nor MINID was given. */
         @Nullable TrimArguments build() {
             if (limit != NO_LIMIT && !isApproximate) {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         "ERR syntax error, LIMIT cannot be used without "
                                 + (hasStrategy
                                         ? "the special ~ option"
@@ -65,7 +65,7 @@ record TrimArguments(long maxLength, @Nullable EntryId minId, boolean isApproxim
 
         private void takeExactness(ArgumentCursor words) {
             if (hasStrategy) {
-                throw new RefusedException(
+                throw new CommandRejectedException(
                         "ERR syntax error, MAXLEN and MINID options at the same time are not"
                                 + " compatible");
             }
@@ -76,7 +76,7 @@ record TrimArguments(long maxLength, @Nullable EntryId minId, boolean isApproxim
         private static long takeCount(ArgumentCursor words, String option) {
             long count = RedisIntegerParser.take(words);
             if (count < 0) {
-                throw new RefusedException("ERR The " + option + " argument must be >= 0.");
+                throw new CommandRejectedException("ERR The " + option + " argument must be >= 0.");
             }
             return count;
         }

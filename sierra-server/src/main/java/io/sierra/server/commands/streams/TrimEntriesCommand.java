@@ -8,7 +8,7 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.events.EventDeletionRequest;
 import io.sierra.server.commands.events.TrimTombstoneFactory;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -23,35 +23,35 @@ final class TrimEntriesCommand implements ServerCommand.NonTransactional {
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         StreamId streamId = words.takeStreamId("stream id");
         TrimArguments.Parser options = new TrimArguments.Parser();
         while (!words.atEnd()) {
             if (!options.take(words)) {
-                throw new RefusedException("ERR syntax error");
+                throw new CommandRejectedException("ERR syntax error");
             }
         }
         TrimArguments args = options.build();
         if (args == null) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR syntax error, XTRIM must be called with a trimming strategy");
         }
         EventDeletionRequest order =
                 new EventDeletionRequest(
                         streamId,
-                        words.keyOf(streamId, /* explicitKey= */ null),
+                        words.resolvePartitionKey(streamId, /* explicitKey= */ null),
                         /* id= */ null,
                         Expiry.Trim.EVENT_NAME);
         StreamGroupManager groups = client.commands().streamGroups();
         TrimTombstoneFactory.End end =
                 (reader, _, watermark) -> {
-                    long needed = groups.unacknowledged(streamId, order.key()).first();
+                    long needed = groups.trimLimits(streamId, order.key()).first();
                     return endOf(args, needed, order, reader, watermark);
                 };
-        return order.request(
+        return order.toRequest(
                 client,
                 new TrimTombstoneFactory(order, end),
-                (stored, out) -> out.integer(stored == null ? 0 : stored.events()));
+                (stored, out) -> out.writeInteger(stored == null ? 0 : stored.eventCount()));
     }
 
     /** Returns the first version to keep, never above {@code needed}, which a group still needs. */
@@ -72,7 +72,7 @@ final class TrimEntriesCommand implements ServerCommand.NonTransactional {
                 minId == null
                         ? Math.max(first, next - args.maxLength())
                         : new EntryIdResolver(reader, order.streamId(), order.key(), watermark)
-                                .from(minId);
+                                .firstVersionAtOrAfter(minId);
         long end = Math.min(requested, needed);
         boolean isTooFew = args.isApproximate() && end < next && end - first < APPROXIMATE_ENTRIES;
         return isTooFew ? 0 : first + Math.min(end - first, args.limit());

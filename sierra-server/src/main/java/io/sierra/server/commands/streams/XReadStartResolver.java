@@ -33,7 +33,8 @@ final class XReadStartResolver {
         }
 
         @Override
-        public long goOn(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+        public long continueSearch(
+                EventReader reader, StreamId streamId, PartitionKey key, long watermark)
                 throws IOException {
             EntryIdResolver position = new EntryIdResolver(reader, streamId, key, watermark);
             if (search == null) {
@@ -105,7 +106,8 @@ final class XReadStartResolver {
         private long found = UNFINISHED;
 
         @Override
-        public long goOn(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+        public long continueSearch(
+                EventReader reader, StreamId streamId, PartitionKey key, long watermark)
                 throws IOException {
             next =
                     reader.scanStream(

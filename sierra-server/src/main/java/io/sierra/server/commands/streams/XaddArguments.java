@@ -5,8 +5,8 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.EntryFieldsCodec;
-import io.sierra.server.resp.RefusedException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -42,14 +42,14 @@ final class XaddArguments {
     XaddArguments(ArgumentCursor words) {
         this.words = words;
         this.streamId = words.takeStreamId("stream id");
-        this.key = words.keyOf(streamId, /* explicitKey= */ null);
+        this.key = words.resolvePartitionKey(streamId, /* explicitKey= */ null);
         TrimArguments.Parser trim = new TrimArguments.Parser();
         boolean isOption = true;
         while (isOption) {
             isOption = !words.isKeyword("*") && (trim.take(words) || takeOption());
         }
         if (words.atEnd()) {
-            throw ArgumentCursor.wrongCount("xadd");
+            throw ArgumentCursor.wrongArityError("xadd");
         }
         this.id = RequestedEntryId.take(words);
         this.trimArguments = trim.build();
@@ -78,7 +78,7 @@ final class XaddArguments {
     /** Parses the fields; {@code reserve} receives the size of the copy that encoding makes. */
     NewEvent takeEvent(LongConsumer reserve) {
         if (words.atEnd() || words.remaining() % 2 != 0) {
-            throw ArgumentCursor.wrongCount("xadd");
+            throw ArgumentCursor.wrongArityError("xadd");
         }
         int start = words.position();
         List<byte[]> fields = new ArrayList<>(words.remaining());
@@ -96,9 +96,9 @@ final class XaddArguments {
             throw ArgumentCursor.invalidArgument(
                     "IDMP and the field event_id both set the event id: omit IDMP");
         }
-        words.backTo(start + 1);
+        words.rewindTo(start + 1);
         byte[] name = words.takeEventName();
-        words.backTo(start + fields.size() - 1);
+        words.rewindTo(start + fields.size() - 1);
         EventId given = EventId.of(words.takeUuidAfter("the field event_id"));
         return event(name, given, fields.get(3), fields.get(5));
     }
@@ -129,7 +129,7 @@ final class XaddArguments {
             return true;
         }
         if (words.isKeyword("IDMPAUTO")) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR IDMPAUTO is not supported: IDMP ids never expire on this server, so every"
                             + " later entry with the same contents would be dropped; use IDMP"
                             + " <producer> <id>");
@@ -138,7 +138,8 @@ final class XaddArguments {
             return false;
         }
         if (eventId != null) {
-            throw new RefusedException("ERR syntax error, IDMP/IDMPAUTO specified multiple times");
+            throw new CommandRejectedException(
+                    "ERR syntax error, IDMP/IDMPAUTO specified multiple times");
         }
         byte[] producer = takeIdmpWord("producer ID");
         byte[] message = takeIdmpWord("idempotent ID");
@@ -149,7 +150,8 @@ final class XaddArguments {
     private byte[] takeIdmpWord(String name) {
         byte[] word = takeWord(name + " after IDMP");
         if (word.length == 0) {
-            throw new RefusedException("ERR syntax error, IDMP requires a non-empty " + name);
+            throw new CommandRejectedException(
+                    "ERR syntax error, IDMP requires a non-empty " + name);
         }
         return word;
     }
@@ -157,7 +159,7 @@ final class XaddArguments {
     private byte[] takeWord(String expected) {
         byte[] word = words.peekWord();
         if (word == null) {
-            throw words.unexpected(expected);
+            throw words.unexpectedArgumentError(expected);
         }
         words.skip();
         return word;

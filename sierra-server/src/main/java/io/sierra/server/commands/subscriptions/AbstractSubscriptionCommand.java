@@ -23,6 +23,6 @@ abstract class AbstractSubscriptionCommand implements ServerCommand.NonTransacti
                             request.begin().run();
                             action.run();
                         })
-                .resumingAt(request.positions());
+                .withResumePositions(request.positions());
     }
 }

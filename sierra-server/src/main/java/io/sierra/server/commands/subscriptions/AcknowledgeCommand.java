@@ -25,7 +25,7 @@ final class AcknowledgeCommand implements ServerCommand {
                 throw ArgumentCursor.invalidArgument("REJECT is not allowed inside MULTI");
             }
             return new Request.Now(
-                    () -> reject(id, cursor, rejection, client), client::hasRequestsUnderWay);
+                    () -> reject(id, cursor, rejection, client), client::hasRequestsInFlight);
         }
         words.requireEnd();
         return new Request.Now(() -> {
@@ -46,7 +46,7 @@ final class AcknowledgeCommand implements ServerCommand {
                 client,
                 () -> {
                     long lastSkipped = member.reject(cursor, rejection);
-                    return () -> client.connection().reply().integer(lastSkipped);
+                    return () -> client.connection().replyWriter().writeInteger(lastSkipped);
                 });
     }
 }

@@ -34,7 +34,7 @@ public sealed interface ChannelPattern {
     /** Selects the partitions whose decimal id matches a glob. */
     record Partitions(GlobPattern ids, Start from, long window) implements ChannelPattern {
         /** Returns the subscription to the matching partitions, or empty if none matches. */
-        public Optional<SubscribePartitions> command(int partitionCount) {
+        public Optional<SubscribePartitions> toSubscribeCommand(int partitionCount) {
             List<PartitionSelector> matching = new ArrayList<>();
             for (int id = 0; id < partitionCount; id++) {
                 if (ids.matches(Integer.toString(id))) {
@@ -52,21 +52,22 @@ public sealed interface ChannelPattern {
     /** A pattern for unrelated channels, which never receives a message. */
     record Silent() implements ChannelPattern {}
 
-    record Refused(Failure failure) implements ChannelPattern {}
+    record Rejected(Failure failure) implements ChannelPattern {}
 
     static ChannelPattern parse(byte[] pattern) {
         ChannelOptions options = ChannelOptions.of(new String(pattern, StandardCharsets.UTF_8));
         String name = options.name();
         if (!selectsEvents(name)) {
             boolean hasTypo = name.startsWith(ChannelName.PREFIX) && options.typoHint() != null;
-            String hint = hasTypo ? options.typoHint() : ChannelNameSuggester.of(name);
-            return hint == null ? new Silent() : refused(options, hint);
+            String hint = hasTypo ? options.typoHint() : ChannelNameSuggester.suggest(name);
+            return hint == null ? new Silent() : rejected(options, hint);
         }
-        String problem = options.typoHint() == null ? options.problem() : options.typoHint();
+        String problem =
+                options.typoHint() == null ? options.validationError() : options.typoHint();
         if (problem == null && options.partitionKey() != null) {
             problem = "pk= is not allowed in a pattern";
         }
-        return problem == null ? events(options) : refused(options, problem);
+        return problem == null ? events(options) : rejected(options, problem);
     }
 
     private static boolean selectsEvents(String name) {
@@ -75,18 +76,18 @@ public sealed interface ChannelPattern {
                 || GlobPattern.of(name).matches(ChannelName.ALL);
     }
 
-    private static ChannelPattern refused(ChannelOptions options, String reason) {
-        return new Refused(options.refuse(reason));
+    private static ChannelPattern rejected(ChannelOptions options, String reason) {
+        return new Rejected(options.reject(reason));
     }
 
     private static ChannelPattern events(ChannelOptions options) {
         String name = options.name();
         if (name.startsWith(ChannelName.PARTITION)) {
             GlobPattern ids = GlobPattern.of(name.substring(ChannelName.PARTITION.length()));
-            return new Partitions(ids, options.from(), options.window());
+            return new Partitions(ids, options.startPosition(), options.window());
         }
         SubscribePartitions everything =
-                subscribe(new PartitionSet.All(), options.from(), options.window());
+                subscribe(new PartitionSet.All(), options.startPosition(), options.window());
         return name.startsWith(ChannelName.STREAM)
                 ? new Streams(
                         GlobPattern.of(name.substring(ChannelName.STREAM.length())), everything)

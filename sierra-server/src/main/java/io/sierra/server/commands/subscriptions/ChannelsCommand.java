@@ -15,13 +15,13 @@ import java.util.List;
 final class ChannelsCommand implements ServerCommand.NonTransactional {
 
     @Override
-    public boolean goesWithMessages() {
+    public boolean isAllowedInSubscriberMode() {
         return true;
     }
 
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
-        words.requireCount();
+        words.requireArity();
         Arguments request = words.request();
         ClientPubSubSubscriptions channels = ClientPubSubSubscriptions.of(client);
 
@@ -31,13 +31,13 @@ final class ChannelsCommand implements ServerCommand.NonTransactional {
                                     List.of(),
                                     () -> channels.latestOfChannels(request),
                                     () -> channels.subscribe(request))
-                            .resumingAt(() -> channels.positionsOfChannels(request));
+                            .withResumePositions(() -> channels.positionsOfChannels(request));
             case "psubscribe" ->
                     Request.Follow.ofConsumer(
                                     List.of(),
                                     () -> channels.latestOfPatterns(request),
                                     () -> channels.subscribeByPattern(request))
-                            .resumingAt(() -> channels.positionsOfPatterns(request));
+                            .withResumePositions(() -> channels.positionsOfPatterns(request));
             case "unsubscribe" -> new Request.Now(() -> channels.unsubscribe(request));
             default -> new Request.Now(() -> channels.unsubscribeByPattern(request));
         };

@@ -17,9 +17,9 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.LongPollReply;
 import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.EventReplyFormat;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,11 +59,11 @@ public final class ClientPoll implements ClientCommandState {
 
     public ClientPoll(CommandDispatcher client) {
         this.client = client;
-        this.maxBlockMillis = client.frontEnd().options().reads().maxBlockMillis();
+        this.maxBlockMillis = client.connectionServices().options().reads().maxBlockMillis();
     }
 
     public static ClientPoll of(CommandDispatcher client) {
-        return client.state(Kind.POLL, ClientPoll.class, ClientPoll::new);
+        return client.getOrCreateState(Kind.POLL, ClientPoll.class, ClientPoll::new);
     }
 
     @Override
@@ -72,12 +72,12 @@ public final class ClientPoll implements ClientCommandState {
     }
 
     @Override
-    public boolean isWaiting() {
+    public boolean blocksNextRequest() {
         return isPending();
     }
 
     @Override
-    public void end(@Nullable Failure reason) {
+    public void cancelAll(@Nullable Failure reason) {
         cancel(reason);
     }
 
@@ -101,9 +101,10 @@ public final class ClientPoll implements ClientCommandState {
                         : List.of();
         return Request.Follow.ofConsumer(
                         streams,
-                        () -> client.subscriptions().latestOf(command),
+                        () -> client.subscriptions().partitionsReadFromLatest(command),
                         () -> of(client).begin(command, filter, text, fields, skipper))
-                .resumingAt(() -> ConsumerPosition.of(command, client.node().partitioning()));
+                .withResumePositions(
+                        () -> ConsumerPosition.of(command, client.node().partitioning()));
     }
 
     /**
@@ -112,13 +113,13 @@ public final class ClientPoll implements ClientCommandState {
      *
      * @param starts searches that override the command's start positions, by stream index
      */
-    public static Request.Follow ofEntries(
+    public static Request.Follow xreadRequest(
             ReadStreams command,
             Map<Integer, StartVersionFinder> starts,
             CommandDispatcher client) {
         return Request.Follow.ofConsumer(
                 command.streams().stream().map(StreamStart::streamId).toList(),
-                () -> client.subscriptions().latestOf(command),
+                () -> client.subscriptions().partitionsReadFromLatest(command),
                 () -> of(client).beginEntries(command, starts));
     }
 
@@ -130,25 +131,26 @@ public final class ClientPoll implements ClientCommandState {
             @Nullable SystemRecordSkipper skipper) {
         requireValid(command);
         Poll poll = command;
-        EventFilter wanted = client.access().seen(filter);
+        EventFilter wanted = client.permissions().restrictToReadable(filter);
         if (skipper != null && command instanceof ReadPartitions partitions) {
             poll = skipper.skipKnown(partitions, client.node().partitioning());
             wanted = skipper.hideFrom(wanted);
         }
         boolean includesNext = !EventFilter.ALL.equals(filter) || !text.isEmpty();
         boolean mayReadHiddenStreams =
-                client.access().limits() != null && command instanceof ReadPartitions;
+                client.permissions().userIfRestricted() != null
+                        && command instanceof ReadPartitions;
         LongPollTextFilter search =
                 new LongPollTextFilter(text, /* isAfterFilter= */ mayReadHiddenStreams);
         PendingPoll reply = newReply(command, includesNext, /* asEntries= */ false, fields);
         LongPoll opened =
                 client.subscriptions()
                         .open(poll, wanted, search, includesNext, client.stalenessGuard(), reply);
-        startWithLimit(opened, reply, command.blockMillis());
+        startWithCappedTimeout(opened, reply, command.blockMillis());
     }
 
     /** Starts a poll that waits for at most {@code limits.max_block_ms}. */
-    public void startWithLimit(LongPoll opened, LongPollReply reply, long blockMillis) {
+    public void startWithCappedTimeout(LongPoll opened, LongPollReply reply, long blockMillis) {
         start(
                 opened,
                 reply,
@@ -184,12 +186,12 @@ public final class ClientPoll implements ClientCommandState {
                         /* includesNext= */ false,
                         /* asEntries= */ true,
                         EventReplyFormat.MAP);
-        EventFilter filter = client.access().seen(NOT_ERASED);
+        EventFilter filter = client.permissions().restrictToReadable(NOT_ERASED);
         LongPoll opened =
                 client.subscriptions()
                         .open(command, starts, filter, client.stalenessGuard(), reply);
         start(opened, reply, command.blockMillis() == 0 ? NO_DEADLINE : command.blockMillis());
-        reply.whenAnswered(() -> {
+        reply.setCompletionAction(() -> {
             onDone();
             StreamId next = reply.firstLeftOut();
             leftOut = next == null ? leftOut : next;
@@ -199,7 +201,7 @@ public final class ClientPoll implements ClientCommandState {
     private void requireValid(Poll command) {
         Failure problem = problemWith(command);
         if (problem != null) {
-            throw new RefusedException(problem);
+            throw new CommandRejectedException(problem);
         }
     }
 
@@ -207,8 +209,8 @@ public final class ClientPoll implements ClientCommandState {
             Poll command, boolean includesNext, boolean asEntries, EventReplyFormat fields) {
         return new PendingPoll(
                 client.connection(),
-                client.frontEnd(),
-                Objects.requireNonNull(client.current()),
+                client.connectionServices(),
+                Objects.requireNonNull(client.currentCommand()),
                 command,
                 includesNext,
                 asEntries,
@@ -216,20 +218,20 @@ public final class ClientPoll implements ClientCommandState {
     }
 
     private void start(LongPoll opened, LongPollReply reply, long waitMillis) {
-        reply.whenAnswered(this::onDone);
+        reply.setCompletionAction(this::onDone);
         pending = reply;
-        requestBytes = client.connection().requestBytes();
+        requestBytes = client.connection().lastRequestBytes();
         poll = opened;
-        client.connection().add(reply);
-        client.answerLater();
+        client.connection().enqueueReply(reply);
+        client.deferReply();
         opened.start();
-        if (client.connection().inputEnded()) {
-            opened.endWait();
+        if (client.connection().isInputClosed()) {
+            opened.stopWaiting();
         } else if (waitMillis != NO_DEADLINE) {
             deadline =
                     client.connection()
                             .eventLoop()
-                            .schedule(opened::endWait, waitMillis, TimeUnit.MILLISECONDS);
+                            .schedule(opened::stopWaiting, waitMillis, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -254,10 +256,10 @@ public final class ClientPoll implements ClientCommandState {
     }
 
     @Override
-    public void endWait() {
+    public void stopWaiting() {
         LongPoll current = poll;
         if (current != null) {
-            current.endWait();
+            current.stopWaiting();
         }
     }
 
@@ -273,13 +275,13 @@ public final class ClientPoll implements ClientCommandState {
         } else {
             LongPollReply reply = Objects.requireNonNull(pending);
             reply.fail(ErrorReplies.of(reason));
-            reply.onEventLoop();
+            reply.runOnEventLoop();
         }
     }
 
     private @Nullable Failure problemWith(Poll command) {
         Node node = client.node();
-        Failure problem = client.subscriptions().problemWith(command);
+        Failure problem = client.subscriptions().validate(command);
         PrimitiveIterator.OfInt partitionIds = command.partitionsIn(node.partitioning()).iterator();
         while (problem == null && partitionIds.hasNext()) {
             problem = node.failureOf(partitionIds.nextInt());

@@ -7,7 +7,7 @@ import io.sierra.server.commands.subscriptions.SubscribedChannelSet.ChannelSubsc
 import io.sierra.server.connection.ClientPermissions;
 import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -42,12 +42,16 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
 
     public ClientPubSubSubscriptions(CommandDispatcher client) {
         this.client = client;
-        this.channels = new SubscribedChannelSet(client.frontEnd().metrics().channels());
-        this.patterns = new SubscribedChannelSet(client.frontEnd().metrics().patterns());
+        this.channels =
+                new SubscribedChannelSet(
+                        client.connectionServices().metrics().channelSubscribers());
+        this.patterns =
+                new SubscribedChannelSet(
+                        client.connectionServices().metrics().patternSubscribers());
     }
 
     public static ClientPubSubSubscriptions of(CommandDispatcher client) {
-        return client.state(
+        return client.getOrCreateState(
                 Kind.CHANNELS, ClientPubSubSubscriptions.class, ClientPubSubSubscriptions::new);
     }
 
@@ -57,7 +61,7 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
     }
 
     @Override
-    public void end(@Nullable Failure reason) {
+    public void cancelAll(@Nullable Failure reason) {
         if (reason == null) {
             clear();
         }
@@ -74,16 +78,18 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
 
     /** Returns true in RESP2 subscriber mode, where replies would look like messages. */
     @Override
-    public boolean isRestricted() {
+    public boolean isInSubscriberMode() {
         return count() > 0 && client.session().version() == RespVersion.RESP2;
     }
 
     void subscribe(Arguments request) {
         requirePermission(/* arePatterns= */ false, request);
-        for (int i = 1; i < request.count() && client.access().limits() != null; i++) {
+        for (int i = 1;
+                i < request.count() && client.permissions().userIfRestricted() != null;
+                i++) {
             if (resolveChannel(request.bytes(i)) instanceof ResolvedPubSubChannel.Events events) {
                 ClientSubscriptionManager.streamsOf(events.command())
-                        .forEach(client.access()::requireReadable);
+                        .forEach(client.permissions()::requireReadable);
             }
         }
         subscribe(request, channels, this::resolveChannel);
@@ -109,7 +115,7 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
                 .flatMap(i ->
                         targets.apply(request.bytes(i))
                                         instanceof ResolvedPubSubChannel.Events events
-                                ? client.subscriptions().latestOf(events.command())
+                                ? client.subscriptions().partitionsReadFromLatest(events.command())
                                 : IntStream.empty());
     }
 
@@ -130,7 +136,7 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
         for (int i = 1; i < request.count(); i++) {
             if (targets.apply(request.bytes(i)) instanceof ResolvedPubSubChannel.Events events
                     && ClientSubscriptionManager.streamsOf(events.command()).stream()
-                            .allMatch(client.access()::sees)) {
+                            .allMatch(client.permissions()::mayRead)) {
                 positions.addAll(
                         ConsumerPosition.of(events.command(), client.node().partitioning()));
             }
@@ -155,8 +161,8 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
     }
 
     private void requirePermission(boolean arePatterns, Arguments request) {
-        if (!client.access().mayHear(arePatterns, request)) {
-            throw new RefusedException(ClientPermissions.NO_CHANNEL);
+        if (!client.permissions().maySubscribe(arePatterns, request)) {
+            throw new CommandRejectedException(ClientPermissions.NO_CHANNEL);
         }
     }
 
@@ -190,7 +196,7 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
                 problem = problem == null ? open(name, target, opened) : problem;
                 if (problem != null) {
                     opened.values().forEach(entry -> endSubscription(entry.subscription()));
-                    throw new RefusedException(problem);
+                    throw new CommandRejectedException(problem);
                 }
             }
         }
@@ -209,13 +215,13 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
             ResolvedPubSubChannel target,
             Map<ByteBuffer, ChannelSubscription> opened) {
         return switch (target) {
-            case ResolvedPubSubChannel.Refused(var failure) -> failure;
+            case ResolvedPubSubChannel.Rejected(var failure) -> failure;
             case ResolvedPubSubChannel.Silence() -> {
                 opened.put(name, new ChannelSubscription(/* subscription= */ null));
                 yield null;
             }
             case ResolvedPubSubChannel.Events(var command, var filter, var format) -> {
-                Failure problem = client.subscriptions().problemWith(command);
+                Failure problem = client.subscriptions().validate(command);
                 if (problem == null) {
                     ClientSubscription subscription =
                             ClientSubscriptionManager.of(client).open(command, filter, format);
@@ -269,18 +275,18 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
     }
 
     private void confirm(Arguments request, @Nullable ByteBuffer name) {
-        RespWriter out = client.reply();
-        out.pushHeader(3);
-        out.bulk(request.upperCaseName().toLowerCase(Locale.ROOT));
+        RespWriter out = client.replyWriter();
+        out.writePushHeader(3);
+        out.writeBulkString(request.upperCaseName().toLowerCase(Locale.ROOT));
         if (name == null) {
-            out.nullValue();
+            out.writeNull();
         } else {
-            out.bulk(name.array());
+            out.writeBulkString(name.array());
         }
-        out.integer(count());
+        out.writeInteger(count());
     }
 
     private void publishCounts() {
-        client.session().listensTo(channels.count(), patterns.count());
+        client.session().setSubscriptionCounts(channels.count(), patterns.count());
     }
 }

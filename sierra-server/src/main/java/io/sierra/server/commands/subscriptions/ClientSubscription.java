@@ -67,7 +67,7 @@ public final class ClientSubscription implements Subscriber {
     private boolean isLastChunk;
 
     /** Set before the last chunk is passed to the event loop. */
-    private boolean isCutOff;
+    private boolean isIsolated;
 
     /** Creates a subscription. When it ends, {@code owner} unregisters it on the event loop. */
     ClientSubscription(
@@ -105,7 +105,7 @@ public final class ClientSubscription implements Subscriber {
     /** Called on the event loop after the last chunk. */
     void onEnded() {
         forget();
-        if (isCutOff && connection.session().listens()) {
+        if (isIsolated && connection.session().isSubscribed()) {
             connection.closeAfterReplies(); // only this makes a pub/sub library reconnect
         }
     }
@@ -144,7 +144,7 @@ public final class ClientSubscription implements Subscriber {
     }
 
     void writeError(String text, RespWriter out) {
-        format.error(id(), connection.explained(text), out);
+        format.writeError(id(), connection.withFencingReason(text), out);
     }
 
     /** Called on the event loop when the flow control may have capacity again. */
@@ -155,46 +155,46 @@ public final class ClientSubscription implements Subscriber {
 
     @Override
     public boolean isReady() {
-        pushFlow.awaitEventLoops();
-        if (pushFlow.hasRoom()) {
+        pushFlow.awaitEventLoopCapacity();
+        if (pushFlow.hasCapacity()) {
             return true;
         }
         if (awaitsCapacity.compareAndSet(false, true)) {
-            pushFlow.await(onCapacity);
+            pushFlow.whenCapacityAvailable(onCapacity);
         }
-        return pushFlow.hasRoom();
+        return pushFlow.hasCapacity();
     }
 
     /** Encodes an event. If that fails, {@link #onError} removes the partial push. */
     @Override
     public boolean onEvent(long cursor, EventView event) {
-        format.event(id(), cursor, event, writer());
+        format.writeEvent(id(), cursor, event, writer());
         events++;
         int lengthBytes = markComplete();
-        return lengthBytes < pushFlow.pieceBytes()
-                && !Objects.requireNonNull(chunk).hasLongValues();
+        return lengthBytes < pushFlow.chunkSizeBytes()
+                && !Objects.requireNonNull(chunk).hasStreamedValues();
     }
 
     @Override
     public void onCaughtUp(Positions positions) {
-        format.caughtUp(id(), positions, writer());
+        format.writeCaughtUp(id(), positions, writer());
         markComplete();
     }
 
     @Override
     public void onHeartbeat(Positions positions) {
-        format.heartbeat(id(), positions, writer());
+        format.writeHeartbeat(id(), positions, writer());
         markComplete();
     }
 
     void onAssigned(Positions positions) {
-        format.assigned(id(), positions, writer());
+        format.writeAssignment(id(), positions, writer());
         markComplete();
     }
 
     @Override
     public void onFailure(Failure failure) {
-        isCutOff = failure instanceof Failure.NoMajority;
+        isIsolated = failure instanceof Failure.NoMajority;
         onError(ErrorReplies.of(failure));
     }
 
@@ -204,11 +204,11 @@ public final class ClientSubscription implements Subscriber {
         try {
             RespWriter out = writer();
             // The encoding may have failed in the middle of a push.
-            Objects.requireNonNull(chunk).cut(completeBytes);
+            Objects.requireNonNull(chunk).truncate(completeBytes);
             writeError(text, out);
         } catch (RuntimeException | Error e) {
             // The error cannot be delivered, so close the connection instead.
-            connection().closeSoon(e);
+            connection().closeOnError(e);
         }
     }
 
@@ -230,7 +230,7 @@ public final class ClientSubscription implements Subscriber {
         nextCapacity = Math.max(FIRST_CAPACITY, encoded.bytes().readableBytes());
         PendingPushMessages pushes = PendingPushMessages.of(encoded, pushFlow);
         CompletionQueue completions = connection().completions();
-        completions.completed(new PushMessageBatch(this, pushes, events, isLastChunk));
+        completions.enqueue(new PushMessageBatch(this, pushes, events, isLastChunk));
         sentEvents.addAndGet(events);
         events = 0;
         completions.flush();
@@ -239,7 +239,7 @@ public final class ClientSubscription implements Subscriber {
     private RespWriter writer() {
         RespWriter out = writer;
         if (out == null) {
-            int pieceBytes = pushFlow.pieceBytes();
+            int pieceBytes = pushFlow.chunkSizeBytes();
             RespBuffer fresh = new RespBuffer(allocator.buffer(Math.min(nextCapacity, pieceBytes)));
             out = new RespWriter(fresh, version, pieceBytes);
             chunk = fresh;

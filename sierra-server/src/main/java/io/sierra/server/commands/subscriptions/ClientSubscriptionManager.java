@@ -16,8 +16,8 @@ import io.sierra.server.commands.push.DefaultPushFormat;
 import io.sierra.server.commands.push.PushFormat;
 import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.check.SegmentFile.Kind;
@@ -53,7 +53,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     }
 
     public static ClientSubscriptionManager of(CommandDispatcher client) {
-        return client.state(
+        return client.getOrCreateState(
                 Kind.SUBSCRIPTIONS,
                 ClientSubscriptionManager.class,
                 ClientSubscriptionManager::new);
@@ -65,7 +65,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     }
 
     @Override
-    public void end(@Nullable Failure reason) {
+    public void cancelAll(@Nullable Failure reason) {
         endAll(reason == null ? null : ErrorReplies.of(reason));
     }
 
@@ -88,9 +88,10 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     static Request.Follow request(Subscribe command, CommandDispatcher client) {
         return Request.Follow.ofConsumer(
                         streamsOf(command),
-                        () -> client.subscriptions().latestOf(command),
+                        () -> client.subscriptions().partitionsReadFromLatest(command),
                         () -> of(client).subscribe(command))
-                .resumingAt(() -> ConsumerPosition.of(command, client.node().partitioning()));
+                .withResumePositions(
+                        () -> ConsumerPosition.of(command, client.node().partitioning()));
     }
 
     static Request.Follow request(
@@ -104,7 +105,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     /** Joins a consumer group. The reply is sent once the membership is committed. */
     private void join(String group, SubscribePartitions command) {
         int partitions = client.node().partitioning().partitionCount();
-        requireSubscribable(client.subscriptions().problemWithCount(partitions));
+        requireSubscribable(client.subscriptions().checkSourceLimit(partitions));
         GroupCommandSupport.requirePermissions(client, group, command.options().streamPrefix());
         ClientSubscription subscription =
                 new ClientSubscription(
@@ -120,7 +121,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
                         subscription);
         subscription.bind(feed);
         add(subscription, feed.heldBytes());
-        client.async()
+        client.asyncCommand()
                 .beginBlocking(() -> {
                     try {
                         feed.join();
@@ -131,7 +132,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
                     } catch (GroupException | IOException | RuntimeException e) {
                         return () -> {
                             forget(subscription);
-                            throw GroupCommandSupport.refusal(e);
+                            throw GroupCommandSupport.toCommandError(e);
                         };
                     }
                 });
@@ -140,16 +141,16 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     private void requireSubscribable(@Nullable Failure problem) {
         client.session().enablePushesIfInteractive();
         if (client.session().version() != RespVersion.RESP3) {
-            throw new RefusedException(NO_PUSHES);
+            throw new CommandRejectedException(NO_PUSHES);
         }
-        Failure reason = problem != null ? problem : client.stalenessGuard().cutOffFailure();
+        Failure reason = problem != null ? problem : client.stalenessGuard().isolationFailure();
         if (reason != null) {
-            throw new RefusedException(reason);
+            throw new CommandRejectedException(reason);
         }
     }
 
     private void subscribe(Subscribe command) {
-        requireSubscribable(client.subscriptions().problemWith(command));
+        requireSubscribable(client.subscriptions().validate(command));
         requireSubscribable(reserve(bytesOf(command)));
         PushFormat format = PushFormat.of(command.options());
         ClientSubscription opened = open(command, EventFilterFactory.of(command.options()), format);
@@ -165,7 +166,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
 
     /** Reserves memory for the subscriptions of the current command; returns null on success. */
     @Nullable Failure reserve(long bytes) {
-        return client.connection().takeMemory(bytes, bytes);
+        return client.connection().reserveMemory(bytes, bytes);
     }
 
     /** Opens a validated subscription. The caller sends the reply and then starts the feed. */
@@ -173,7 +174,9 @@ public final class ClientSubscriptionManager implements ClientCommandState {
         ClientSubscription subscription =
                 new ClientSubscription(client.connection(), format, this::forget);
         EventFilter wanted =
-                client.access().seen(EventFilterFactory.withoutPending(command, filter));
+                client.permissions()
+                        .restrictToReadable(
+                                EventFilterFactory.excludeInternalStreams(command, filter));
         subscription.bind(
                 client.subscriptions()
                         .open(command, wanted, client.stalenessGuard(), subscription));
@@ -189,11 +192,11 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     }
 
     private void confirm(UUID id, boolean withPush) {
-        RespWriter out = client.reply();
+        RespWriter out = client.replyWriter();
         if (withPush) {
-            DefaultPushFormat.confirmation(id, subscriptions.size(), out);
+            DefaultPushFormat.writeSubscribeConfirmation(id, subscriptions.size(), out);
         } else {
-            out.uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+            out.writeUuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
         }
     }
 
@@ -201,7 +204,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     ClientSubscription find(UUID id) {
         ClientSubscription subscription = registry.get(id);
         if (subscription == null) {
-            throw new RefusedException(new Failure.NoSuchSubscription());
+            throw new CommandRejectedException(new Failure.NoSuchSubscription());
         }
         return subscription;
     }
@@ -235,7 +238,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
             subscription.cancel();
             registry.remove(subscription);
             if (reason != null) {
-                subscription.writeError(reason, client.reply());
+                subscription.writeError(reason, client.replyWriter());
             }
         }
         subscriptions.clear();

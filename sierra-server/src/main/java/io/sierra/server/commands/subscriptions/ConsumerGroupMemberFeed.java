@@ -24,8 +24,8 @@ import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.connection.ClientConnection;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -93,13 +93,13 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
         this.subscriber = subscriber;
         this.client =
                 clientName.isEmpty()
-                        ? ClientConnection.textOf(subscriber.connection().remoteAddress())
+                        ? ClientConnection.formatAddress(subscriber.connection().remoteAddress())
                         : clientName;
         long heartbeatMillis = command.options().heartbeatMillis();
         EventFilter selected =
-                EventFilterFactory.withoutPending(
-                        command, withoutServerState(EventFilterFactory.of(command.options())));
-        EventFilter wanted = selected.and(event -> !isHandled(event));
+                EventFilterFactory.excludeInternalStreams(
+                        command, excludeInternalStreams(EventFilterFactory.of(command.options())));
+        EventFilter wanted = selected.and(event -> !isAlreadyHandled(event));
         this.retries =
                 new FailedEventRedeliverer(
                         this, tracker, groups.node().reader(), wanted, command.window());
@@ -137,7 +137,7 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
     @Override
     public void start() {
         subscription.start();
-        groups.lookSoon(groupName());
+        groups.requestRebalance(groupName());
     }
 
     @Override
@@ -167,7 +167,7 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
         try {
             if (page != null) {
                 hasReleased |= rejection.isRelease();
-                var _ = store(page); // an outdated event is delivered again anyway
+                var _ = storeRejections(page); // an outdated event is delivered again anyway
             }
         } catch (GroupException | IOException | RuntimeException e) {
             ignoresAcknowledgements = true;
@@ -176,7 +176,7 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
         }
         CompletableFuture<Long> last = new CompletableFuture<>();
         subscription.execute(() -> { // after the new assignment, and between two events
-            long skippable = tracker.lastSkippable(cursor);
+            long skippable = tracker.lastSkippableCursor(cursor);
             acknowledge(cursor);
             last.complete(skippable);
         });
@@ -187,7 +187,7 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
                             .join();
         }
         if (!last.isDone()) {
-            throw new RefusedException(new Failure.NoSuchSubscription());
+            throw new CommandRejectedException(new Failure.NoSuchSubscription());
         }
         return last.join();
     }
@@ -216,10 +216,10 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
     }
 
     @Override
-    public UnacknowledgedEvents unacknowledged(long generation) {
+    public UnacknowledgedEvents unacknowledgedEvents(long generation) {
         return hasStoppedAfterRelease()
                 ? UnacknowledgedEvents.NONE
-                : super.unacknowledged(generation);
+                : super.unacknowledgedEvents(generation);
     }
 
     @Override
@@ -240,12 +240,12 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
     }
 
     @Override
-    public @Nullable Wait currentWait() {
-        InFlightTracker.AcknowledgementWait waiting = tracker.snapshot().waiting();
+    public @Nullable Wait currentAckWait() {
+        InFlightTracker.AcknowledgementWait waiting = tracker.currentState().waiting();
         if (waiting == null) {
             return null;
         }
-        long commandNanos = subscriber.connection().session().activeAtNanos();
+        long commandNanos = subscriber.connection().session().lastActivityNanos();
         long lastActivityNanos =
                 later(waiting.sinceNanos(), later(waiting.acknowledgedNanos(), commandNanos));
         return new Wait(client, waiting.sinceMillis(), waiting.sinceNanos(), lastActivityNanos);
@@ -257,11 +257,11 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
 
     @Override
     protected @Nullable String readProblemOf(int partitionId) {
-        return subscription.readProblemOf(partitionId);
+        return subscription.lastReadError(partitionId);
     }
 
     @Override
-    public void exclude() {
+    public void onEvicted() {
         endWith(
                 ErrorReplies.of(
                         new Failure.InvalidArgument(
@@ -272,7 +272,7 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
     }
 
     @Override
-    public void timeOut(Duration timeout) {
+    public void onTimedOut(Duration timeout) {
         endWith(ErrorReplies.ofMemberTimeout(groupName(), timeout));
     }
 
@@ -309,8 +309,10 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
         }
 
         @Override
-        public boolean hasRoomInWindow() {
-            return !isGroupFull && retries.isIdle() && (!hasRedeliveryFilters || tracker.hasRoom());
+        public boolean hasWindowCapacity() {
+            return !isGroupFull
+                    && retries.isIdle()
+                    && (!hasRedeliveryFilters || tracker.canSendMore());
         }
 
         @Override
@@ -321,7 +323,7 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
 
         /** Survives a failed partition, which would otherwise end every member in turn. */
         @Override
-        public boolean outlivesFailedPartitions() {
+        public boolean toleratesPartitionFailures() {
             return true;
         }
 

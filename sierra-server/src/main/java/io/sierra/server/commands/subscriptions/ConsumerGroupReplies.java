@@ -16,7 +16,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
@@ -59,15 +59,15 @@ final class ConsumerGroupReplies {
     private ConsumerGroupReplies() {}
 
     static void writeSettings(GroupSettings settings, RespWriter out) {
-        out.mapHeader(4);
-        out.bulk("filter_version");
-        out.integer(settings.filterVersion());
-        out.key(MEMBERS);
-        out.integer(settings.liveMembers());
-        out.key(MAX_DELIVERIES);
-        out.integer(settings.maxDeliveries());
-        out.key(BACKOFF);
-        out.integer(settings.backoffMillis());
+        out.writeMapHeader(4);
+        out.writeBulkString("filter_version");
+        out.writeInteger(settings.filterVersion());
+        out.writeKey(MEMBERS);
+        out.writeInteger(settings.liveMembers());
+        out.writeKey(MAX_DELIVERIES);
+        out.writeInteger(settings.maxDeliveries());
+        out.writeKey(BACKOFF);
+        out.writeInteger(settings.backoffMillis());
     }
 
     /** Replies with a page of one group's parked and delayed streams. */
@@ -81,18 +81,18 @@ final class ConsumerGroupReplies {
             } else if (words.takeKeyword("COUNT")) {
                 count = words.takeNumber("number after COUNT");
             } else {
-                throw words.unexpected("the option AFTER or COUNT");
+                throw words.unexpectedArgumentError("the option AFTER or COUNT");
             }
         }
         if (count < 1 || count > MAX_COUNT) {
             throw ArgumentCursor.invalidArgument(
                     "COUNT must be 1 to %d, but got %d".formatted(MAX_COUNT, count));
         }
-        Predicate<String> isVisible = visibilityOf(client.access().limits());
-        if (!isVisible.test(GroupManager.streamOf(name).toString())) {
-            throw new RefusedException(
+        Predicate<String> isVisible = visibilityOf(client.permissions().userIfRestricted());
+        if (!isVisible.test(GroupManager.stateStreamOf(name).toString())) {
+            throw new CommandRejectedException(
                     "NOPERM this command needs permission to read the stream "
-                            + GroupManager.streamOf(name));
+                            + GroupManager.stateStreamOf(name));
         }
         GroupProblemReport.Cursor after = cursorOf(cursor);
         int size = (int) count;
@@ -104,7 +104,7 @@ final class ConsumerGroupReplies {
                                     .groups()
                                     .admin()
                                     .failedStreams(name, isVisible, after, size);
-                    return () -> write(page, client.connection().reply());
+                    return () -> write(page, client.connection().replyWriter());
                 });
     }
 
@@ -122,25 +122,25 @@ final class ConsumerGroupReplies {
     }
 
     private static Predicate<String> visibilityOf(@Nullable User limits) {
-        return stream -> limits == null || limits.sees(StreamId.of(stream));
+        return stream -> limits == null || limits.mayRead(StreamId.of(stream));
     }
 
     private static void write(GroupProblemReport.Page page, RespWriter out) {
-        out.mapHeader(2);
-        out.key(SET_ASIDE);
-        out.arrayHeader(page.streams().size());
+        out.writeMapHeader(2);
+        out.writeKey(SET_ASIDE);
+        out.writeArrayHeader(page.streams().size());
         page.streams().forEach(event -> write(event, out));
-        out.bulk("next");
+        out.writeBulkString("next");
         if (page.next() == null) {
-            out.nullValue();
+            out.writeNull();
         } else {
-            out.bulk(page.next().partitionId() + "/" + page.next().stream());
+            out.writeBulkString(page.next().partitionId() + "/" + page.next().stream());
         }
     }
 
     /** Lists the groups, with the failures of one stream, or for null of any stream. */
     static void answer(CommandDispatcher client, @Nullable String stream) {
-        User limits = client.access().limits();
+        User limits = client.permissions().userIfRestricted();
         IncrementalArrayReply reply =
                 new IncrementalArrayReply(
                         client, "list the groups with ESTREAMS PREFIX $group- instead");
@@ -166,7 +166,8 @@ final class ConsumerGroupReplies {
         all.forEach(
                 isChosen.and(visibilityOf(limits)),
                 (group, report) -> {
-                    if (limits == null || limits.sees(GroupManager.streamOf(group.name()))) {
+                    if (limits == null
+                            || limits.mayRead(GroupManager.stateStreamOf(group.name()))) {
                         reply.add(out -> write(group, report, isLagKnown, out));
                     }
                 });
@@ -175,10 +176,10 @@ final class ConsumerGroupReplies {
 
     /** Lists the Java processors that a loss has moved back. */
     static void answerRewound(CommandDispatcher client) {
-        Predicate<String> isVisible = visibilityOf(client.access().limits());
+        Predicate<String> isVisible = visibilityOf(client.permissions().userIfRestricted());
         IncrementalArrayReply reply =
                 new IncrementalArrayReply(client, "search the log for $processor- instead");
-        GroupCommandSupport.beginListing(
+        GroupCommandSupport.beginBlockingAfterReadBarrier(
                 client, () -> findRewound(isVisible, client.commands().groups().admin(), reply));
     }
 
@@ -189,9 +190,9 @@ final class ConsumerGroupReplies {
             String stream = processor.getKey().toString();
             if (isVisible.test(stream)) {
                 reply.add(out -> {
-                    out.mapHeader(2);
-                    out.bulk("processor");
-                    out.bulk(stream.substring(SystemStreamKind.PROCESSOR.id().length()));
+                    out.writeMapHeader(2);
+                    out.writeBulkString("processor");
+                    out.writeBulkString(stream.substring(SystemStreamKind.PROCESSOR.id().length()));
                     write(processor.getValue(), out);
                 });
             }
@@ -202,7 +203,7 @@ final class ConsumerGroupReplies {
     /** Writes one group. Fields that report problems are omitted when empty. */
     private static void write(
             GroupSummary status, GroupProblemReport report, boolean isLagKnown, RespWriter out) {
-        List<Integer> unreadable = status.group().unreadable();
+        List<Integer> unreadable = status.group().unreadablePartitions();
         MemberTimeout timeout = status.group().lastTimeout();
         int maxDeliveries = status.group().maxDeliveries();
         List<GroupProblemReport.Failed> parked = report.parked();
@@ -212,7 +213,7 @@ final class ConsumerGroupReplies {
                         ? null
                         : report.rewind();
         int retrying = report.counts().retrying();
-        out.mapHeader(
+        out.writeMapHeader(
                 5
                         + (retrying == 0 ? 0 : 1)
                         + (rewind == null ? 0 : 1)
@@ -221,91 +222,91 @@ final class ConsumerGroupReplies {
                         + (timeout == null ? 0 : 1)
                         + (maxDeliveries == 0 ? 0 : 1)
                         + (parked.isEmpty() ? 0 : 3));
-        out.key(GROUP);
-        out.bulk(status.name());
-        out.key(LAG);
+        out.writeKey(GROUP);
+        out.writeBulkString(status.name());
+        out.writeKey(LAG);
         if (isLagKnown) {
-            out.integer(status.lag());
+            out.writeInteger(status.lag());
         } else {
-            out.nullValue();
+            out.writeNull();
         }
-        out.key(MEMBERS);
-        out.arrayHeader(status.group().members().size());
+        out.writeKey(MEMBERS);
+        out.writeArrayHeader(status.group().members().size());
         for (MemberState member : status.group().members()) {
-            write(member, status.countOf(member), out);
+            write(member, status.partitionCountOf(member), out);
         }
         if (!unreadable.isEmpty()) {
-            out.key(UNREADABLE);
-            out.arrayHeader(unreadable.size());
-            unreadable.forEach(out::integer);
+            out.writeKey(UNREADABLE);
+            out.writeArrayHeader(unreadable.size());
+            unreadable.forEach(out::writeInteger);
         }
         if (timeout != null) {
-            out.key(LAST_TIMEOUT);
+            out.writeKey(LAST_TIMEOUT);
             write(timeout.client(), timeout.atMillis(), out);
         }
         if (maxDeliveries > 0) {
-            out.key(MAX_DELIVERIES);
-            out.integer(maxDeliveries);
+            out.writeKey(MAX_DELIVERIES);
+            out.writeInteger(maxDeliveries);
         }
         if (!parked.isEmpty()) {
-            out.key(SET_ASIDE);
-            out.arrayHeader(parked.size());
+            out.writeKey(SET_ASIDE);
+            out.writeArrayHeader(parked.size());
             parked.forEach(event -> write(event, out));
         }
         if (!pauses.isEmpty()) {
-            out.key(PAUSES);
-            out.arrayHeader(pauses.size());
+            out.writeKey(PAUSES);
+            out.writeArrayHeader(pauses.size());
             pauses.forEach(event -> write(event, out));
         }
-        out.key(FILTER);
+        out.writeKey(FILTER);
         write(status.group().filter(), report, out);
-        out.key(BACKOFF);
-        out.integer(report.backoffMillis());
+        out.writeKey(BACKOFF);
+        out.writeInteger(report.backoffMillis());
         if (!parked.isEmpty()) {
-            out.bulk("parked_streams");
-            out.integer(report.counts().parked());
-            out.bulk("delayed_streams");
-            out.integer(report.counts().delayed());
+            out.writeBulkString("parked_streams");
+            out.writeInteger(report.counts().parked());
+            out.writeBulkString("delayed_streams");
+            out.writeInteger(report.counts().delayed());
         }
         if (rewind != null) {
             write(rewind, out);
         }
         if (retrying > 0) {
-            out.bulk("retrying_streams");
-            out.integer(retrying);
+            out.writeBulkString("retrying_streams");
+            out.writeInteger(retrying);
         }
     }
 
     private static void write(GroupProblemReport.Rewind rewind, RespWriter out) {
-        out.bulk("rewound");
-        out.arrayHeader(rewind.rewound().size());
+        out.writeBulkString("rewound");
+        out.writeArrayHeader(rewind.rewound().size());
         rewind.rewound()
                 .forEach((id, next) -> {
-                    out.mapHeader(3);
-                    out.bulk("partition_id");
-                    out.integer(id);
-                    out.bulk("next");
-                    out.integer(next);
-                    out.key(TIME);
-                    out.integer(rewind.millis());
+                    out.writeMapHeader(3);
+                    out.writeBulkString("partition_id");
+                    out.writeInteger(id);
+                    out.writeBulkString("next");
+                    out.writeInteger(next);
+                    out.writeKey(TIME);
+                    out.writeInteger(rewind.millis());
                 });
     }
 
     private static void write(GroupFilter filter, GroupProblemReport report, RespWriter out) {
-        out.mapHeader(report.rolledBackFrom() == 0 ? 4 : 5);
-        out.bulk("names");
-        out.bulkArray(filter.names());
+        out.writeMapHeader(report.rolledBackFrom() == 0 ? 4 : 5);
+        out.writeBulkString("names");
+        out.writeBulkStringArray(filter.names());
         List<String> prefixes =
                 filter.streamPrefix().isEmpty() ? List.of() : filter.prefixes().each();
-        out.bulk("stream_prefixes");
-        out.bulkArray(prefixes);
-        out.bulk("erasures");
-        out.bool(report.filter().hasErasures());
-        out.bulk("version");
-        out.integer(report.filter().version());
+        out.writeBulkString("stream_prefixes");
+        out.writeBulkStringArray(prefixes);
+        out.writeBulkString("erasures");
+        out.writeBoolean(report.filter().hasErasures());
+        out.writeBulkString("version");
+        out.writeInteger(report.filter().version());
         if (report.rolledBackFrom() != 0) {
-            out.bulk("rolled_back_from");
-            out.integer(report.rolledBackFrom());
+            out.writeBulkString("rolled_back_from");
+            out.writeInteger(report.rolledBackFrom());
         }
     }
 
@@ -330,37 +331,37 @@ final class ConsumerGroupReplies {
         fields.put(
                 "next_attempt", event.nextAttemptMillis() == 0 ? null : event.nextAttemptMillis());
         fields.values().removeIf(Objects::isNull);
-        out.mapHeader(fields.size());
+        out.writeMapHeader(fields.size());
         fields.forEach((key, value) -> {
-            out.bulk(key);
+            out.writeBulkString(key);
             if (value instanceof Number number) {
-                out.integer(number.longValue());
+                out.writeInteger(number.longValue());
             } else {
-                out.bulk(String.valueOf(value));
+                out.writeBulkString(String.valueOf(value));
             }
         });
     }
 
     private static void write(MemberState member, int partitions, RespWriter out) {
         MemberStall stall = member.stall();
-        out.mapHeader(stall == null ? 3 : 4);
-        out.key(NAME);
-        out.bulk(member.name());
-        out.key(NODE);
-        out.integer(member.node());
-        out.key(PARTITIONS);
-        out.integer(partitions);
+        out.writeMapHeader(stall == null ? 3 : 4);
+        out.writeKey(NAME);
+        out.writeBulkString(member.name());
+        out.writeKey(NODE);
+        out.writeInteger(member.node());
+        out.writeKey(PARTITIONS);
+        out.writeInteger(partitions);
         if (stall != null) {
-            out.key(HANG);
+            out.writeKey(HANG);
             write(stall.client(), stall.sinceMillis(), out);
         }
     }
 
     private static void write(String client, long millis, RespWriter out) {
-        out.mapHeader(2);
-        out.key(CLIENT);
-        out.bulk(client);
-        out.key(TIME);
-        out.integer(millis);
+        out.writeMapHeader(2);
+        out.writeKey(CLIENT);
+        out.writeBulkString(client);
+        out.writeKey(TIME);
+        out.writeInteger(millis);
     }
 }

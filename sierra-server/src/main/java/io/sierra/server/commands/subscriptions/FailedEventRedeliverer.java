@@ -69,7 +69,7 @@ final class FailedEventRedeliverer {
         if (current == null) {
             tracker.onSent(cursor, event);
         } else {
-            tracker.onRetried(cursor, List.of(current), List.of());
+            tracker.onRetriesSent(cursor, List.of(current), List.of());
         }
     }
 
@@ -78,7 +78,7 @@ final class FailedEventRedeliverer {
         if (unsent.isEmpty()) {
             return (hasYielded || !hasBacklog) && choose(hasBacklog);
         }
-        switch (tracker.readinessOf(unsent.element())) {
+        switch (tracker.deliveryReadiness(unsent.element())) {
             case READY -> send(unsent.element(), delivery);
             case OBSOLETE -> unsent.remove();
             case WAITING -> {
@@ -89,24 +89,26 @@ final class FailedEventRedeliverer {
     }
 
     private boolean choose(boolean hasBacklog) throws IOException {
-        RetryQuota offer = tracker.retryOffer();
+        RetryQuota offer = tracker.retryQuota();
         if (offer.partitions().isEmpty()) {
             return false;
         }
         IntToLongFunction ends = id -> Objects.requireNonNull(offer.partitions().get(id)).end();
         RetryReader.Batch released =
                 member.retryReader(offer, wanted, (_, _) -> true).readReleased(batchEvents, ends);
-        tracker.onRetried(/* cursor= */ 0, List.of(), released.skipped());
+        tracker.onRetriesSent(/* cursor= */ 0, List.of(), released.skipped());
         released.events().stream()
                 .sorted(Comparator.comparingLong(RetriedEvent::sequence))
                 .forEach(unsent::add);
         RetryReader.Batch batch =
                 member.retryReader(offer, wanted, (_, _) -> true)
                         .read(
-                                hasBacklog ? Math.max(1, offer.shareOf(batchEvents)) : batchEvents,
+                                hasBacklog
+                                        ? Math.max(1, offer.eventsReservedForRetries(batchEvents))
+                                        : batchEvents,
                                 hasBacklog ? RetryQuota.Load.BACKLOG : RetryQuota.Load.IDLE,
                                 ends);
-        tracker.onRetried(/* cursor= */ 0, List.of(), batch.skipped());
+        tracker.onRetriesSent(/* cursor= */ 0, List.of(), batch.skipped());
         unsent.addAll(batch.events());
         return !unsent.isEmpty() || (!hasBacklog && !batch.skipped().isEmpty());
     }
@@ -121,7 +123,7 @@ final class FailedEventRedeliverer {
         try {
             ScanRange only = ScanRange.ascending(event.sequence(), event.sequence());
             isSent =
-                    FirstEventReader.inPartition(
+                    FirstEventReader.readFromPartition(
                                     reader,
                                     id,
                                     only,

@@ -13,7 +13,7 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,9 +40,9 @@ final class GroupCommand implements ServerCommand.NonTransactional {
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
         if (words.remaining() == 1 && words.isKeyword("HELP")) {
-            List<String> lines = new ArrayList<>(words.help());
+            List<String> lines = new ArrayList<>(words.helpLines());
             lines.add("Use ESUBS GROUPS to list the groups, with their parked or delayed streams.");
-            return new Request.Now(() -> client.reply().bulkArray(lines));
+            return new Request.Now(() -> client.replyWriter().writeBulkStringArray(lines));
         }
         String name = GroupCommandSupport.takeGroup(words);
         if (words.takeKeyword("INFO")) {
@@ -52,7 +52,7 @@ final class GroupCommand implements ServerCommand.NonTransactional {
                         GroupSettings settings = groups.settingsOf(name);
                         return () ->
                                 ConsumerGroupReplies.writeSettings(
-                                        settings, client.connection().reply());
+                                        settings, client.connection().replyWriter());
                     };
             return request(name, work, client);
         }
@@ -67,7 +67,7 @@ final class GroupCommand implements ServerCommand.NonTransactional {
                             ? takeMillis(words, "BACKOFF")
                             : GroupManager.DEFAULT_BACKOFF_MILLIS;
             words.requireEnd();
-            GroupUpdate update = groups -> groups.limitDeliveries(name, max, backoff);
+            GroupUpdate update = groups -> groups.setRetryPolicy(name, max, backoff);
             return request(name, replyingOk(update, client), client);
         }
         if (words.takeKeyword("EXTEND")) {
@@ -76,8 +76,9 @@ final class GroupCommand implements ServerCommand.NonTransactional {
             words.requireEnd();
             BlockingOperation work =
                     groups -> {
-                        boolean isMember = groups.extend(name, consumer, millis);
-                        return () -> client.connection().reply().integer(isMember ? 1 : 0);
+                        boolean isMember = groups.extendAckDeadline(name, consumer, millis);
+                        return () ->
+                                client.connection().replyWriter().writeInteger(isMember ? 1 : 0);
                     };
             return request(name, work, client);
         }
@@ -93,9 +94,9 @@ final class GroupCommand implements ServerCommand.NonTransactional {
                     groups -> {
                         int count =
                                 stream != null && version != null
-                                        ? groups.skip(name, stream, version)
-                                        : groups.redeliver(name, stream, skips);
-                        return () -> client.connection().reply().integer(count);
+                                        ? groups.skipParkedEvent(name, stream, version)
+                                        : groups.redeliverParked(name, stream, skips);
+                        return () -> client.connection().replyWriter().writeInteger(count);
                     };
             return request(name, work, client);
         }
@@ -103,12 +104,13 @@ final class GroupCommand implements ServerCommand.NonTransactional {
 
         GroupUpdate update =
                 groups ->
-                        groups.set(
+                        groups.resetCheckpoints(
                                 name,
                                 () ->
                                         client.commands()
                                                 .groups()
-                                                .startsOf(start, client.subscriptions()));
+                                                .resolveStartSequences(
+                                                        start, client.subscriptions()));
         return new Request.Follow(
                 List.of(),
                 () -> {
@@ -121,7 +123,7 @@ final class GroupCommand implements ServerCommand.NonTransactional {
     private static void requireCompleteMap(SubscribePartitions start, int partitionCount) {
         for (int id : start.starts().keySet()) {
             if (id >= partitionCount) {
-                throw new RefusedException(new Failure.NoSuchPartition(id, partitionCount));
+                throw new CommandRejectedException(new Failure.NoSuchPartition(id, partitionCount));
             }
         }
         if (start.starts().isEmpty() || !(start.otherwise() instanceof Start.Latest)) {
@@ -155,7 +157,7 @@ final class GroupCommand implements ServerCommand.NonTransactional {
 
     /** Returns a request that begins the work after the client's earlier requests. */
     private static Request request(String name, BlockingOperation work, CommandDispatcher client) {
-        return new Request.Now(() -> begin(name, work, client), client::hasRequestsUnderWay);
+        return new Request.Now(() -> begin(name, work, client), client::hasRequestsInFlight);
     }
 
     private static void begin(String name, BlockingOperation work, CommandDispatcher client) {

@@ -3,7 +3,7 @@ package io.sierra.server.commands.subscriptions;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.sierra.server.commands.CommandDispatcher;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import java.util.function.Consumer;
 
@@ -29,7 +29,8 @@ final class IncrementalArrayReply {
     IncrementalArrayReply(CommandDispatcher client, String advice) {
         this.client = client;
         this.advice = advice;
-        this.limitBytes = client.frontEnd().options().buffers().memoryBytes() / MEMORY_FRACTION;
+        this.limitBytes =
+                client.connectionServices().options().buffers().memoryBytes() / MEMORY_FRACTION;
         this.writer = new RespWriter(encoded, client.session().version());
     }
 
@@ -37,7 +38,7 @@ final class IncrementalArrayReply {
         element.accept(writer);
         count++;
         if (encoded.readableBytes() > limitBytes) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "OOM the reply would exceed the %d bytes that limits.memory_bytes allows: %s"
                             .formatted(limitBytes, advice));
         }
@@ -45,8 +46,8 @@ final class IncrementalArrayReply {
 
     /** Writes the reply. Must run on the event loop. */
     void send() {
-        RespWriter out = client.reply();
-        out.arrayHeader(count);
-        out.frames(encoded);
+        RespWriter out = client.replyWriter();
+        out.writeArrayHeader(count);
+        out.writeFrames(encoded);
     }
 }

@@ -12,14 +12,14 @@ final class MisplacedOptionDetector {
     private MisplacedOptionDetector() {}
 
     /** Rejects the next argument if it starts such an option, and consumes nothing. */
-    static void refuseMisplaced(ArgumentCursor words) {
+    static void rejectMisplaced(ArgumentCursor words) {
         if (!words.isUtf8()) {
             return;
         }
         int position = words.position();
         String word = words.takeText("stream id");
         String problem = problemWith(word, words);
-        words.backTo(position);
+        words.rewindTo(position);
         if (problem != null && !words.options().idsLikeOptions().contains(word)) {
             throw ArgumentCursor.invalidArgument(
                     "%s. To use this word as a stream id, list that stream first or add the id to the setting stream.ids_like_options"

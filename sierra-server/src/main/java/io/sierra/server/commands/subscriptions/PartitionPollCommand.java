@@ -16,7 +16,7 @@ final class PartitionPollCommand extends AbstractSubscriptionCommand {
     private final SystemRecordSkipper skipper = new SystemRecordSkipper();
 
     @Override
-    public String insteadInTransaction() {
+    public String transactionRejectionHint() {
         return "; use EPSCAN to read inside a transaction";
     }
 

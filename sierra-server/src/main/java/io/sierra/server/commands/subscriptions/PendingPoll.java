@@ -76,7 +76,7 @@ final class PendingPoll extends LongPollReply implements LongPollListener {
     }
 
     @Override
-    public boolean hasEnoughOf(int index) {
+    public boolean isLimitReachedFor(int index) {
         return asEntries && page().isShareUsed(index);
     }
 
@@ -93,7 +93,7 @@ final class PendingPoll extends LongPollReply implements LongPollListener {
         PollPage current = page;
         if (current == null) {
             MemoryBudget memory = frontEnd.memory();
-            memory.awaitRoom();
+            memory.awaitCapacity();
             current =
                     new PollPage(
                             command,
@@ -102,7 +102,7 @@ final class PendingPoll extends LongPollReply implements LongPollListener {
                             fields,
                             version(),
                             frontEnd.options().reads().pageBytes(),
-                            memory.longReplyBytes(),
+                            memory.streamingThresholdBytes(),
                             connection().allocator());
             page = current;
         }
@@ -110,7 +110,7 @@ final class PendingPoll extends LongPollReply implements LongPollListener {
     }
 
     @Override
-    public void onEnd(IntToLongFunction next) {
+    public void onComplete(IntToLongFunction next) {
         try {
             if (includesNext || page != null) {
                 succeed(page().encode(next));

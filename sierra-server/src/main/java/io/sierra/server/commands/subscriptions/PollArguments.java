@@ -62,10 +62,10 @@ final class PollArguments {
     ReadStreams takeStreams() {
         while (!words.takeKeyword("STREAMS")) {
             if (words.takeKeyword("PARTITION_KEY")) {
-                ArgumentCursor.requireFirst(partitionKey == null, "partition key");
+                ArgumentCursor.requireNotDuplicate(partitionKey == null, "partition key");
                 partitionKey = words.takePartitionKey();
             } else if (!takeOption()) {
-                throw words.unexpected(
+                throw words.unexpectedArgumentError(
                         "COUNT, BLOCK, NAMES, CONTAINS, FIELDS, FORMAT, PARTITION_KEY or STREAMS");
             }
         }
@@ -74,7 +74,9 @@ final class PollArguments {
         List<StreamStart> streams = new ArrayList<>(streamIds.size());
         for (StreamId streamId : streamIds) {
             Start start = takeStart("version or $");
-            streams.add(new StreamStart(streamId, words.keyOf(streamId, partitionKey), start));
+            streams.add(
+                    new StreamStart(
+                            streamId, words.resolvePartitionKey(streamId, partitionKey), start));
         }
         return new ReadStreams(streams, count(), blockMillis);
     }
@@ -82,7 +84,7 @@ final class PollArguments {
     ReadPartitions takePartitions() {
         while (!words.takeKeyword("PARTITIONS")) {
             if (!filter.takeStreamPrefix() && !takeOption()) {
-                throw words.unexpected(
+                throw words.unexpectedArgumentError(
                         "COUNT, BLOCK, NAMES, CONTAINS, FIELDS, FORMAT, STREAMPREFIX or"
                                 + " PARTITIONS");
             }
@@ -117,22 +119,22 @@ final class PollArguments {
     /** Consumes an option common to both commands, and returns true if one was next. */
     private boolean takeOption() {
         if (words.takeKeyword("COUNT")) {
-            ArgumentCursor.requireFirst(count == 0, "count");
+            ArgumentCursor.requireNotDuplicate(count == 0, "count");
             count = words.takePositiveNumber();
             return true;
         }
         if (words.takeKeyword("BLOCK")) {
-            ArgumentCursor.requireFirst(blockMillis == Poll.NO_WAIT, "block");
+            ArgumentCursor.requireNotDuplicate(blockMillis == Poll.NO_WAIT, "block");
             blockMillis = words.takeNumber("milliseconds after BLOCK");
             return true;
         }
         if (words.takeKeyword("CONTAINS")) {
-            ArgumentCursor.requireFirst(text.isEmpty(), "CONTAINS");
+            ArgumentCursor.requireNotDuplicate(text.isEmpty(), "CONTAINS");
             text = words.takeSearchedText();
             return true;
         }
         if (words.takeKeyword("FIELDS")) {
-            fields = EventFormatOptionParser.take(words, fields);
+            fields = EventFormatOptionParser.takeFields(words, fields);
             return true;
         }
         if (words.takeKeyword("FORMAT")) {

@@ -11,7 +11,7 @@ import io.sierra.server.connection.Request;
  */
 final class PollCommand extends AbstractSubscriptionCommand {
     @Override
-    public String insteadInTransaction() {
+    public String transactionRejectionHint() {
         return "; use ESCAN to read inside a transaction";
     }
 

@@ -123,25 +123,25 @@ final class PollPage {
                 return out;
             }
             if (version == RespVersion.RESP3) {
-                reply.mapHeader(sections.size());
+                reply.writeMapHeader(sections.size());
             } else {
-                reply.arrayHeader(sections.size());
+                reply.writeArrayHeader(sections.size());
             }
             for (Section section : sections) {
                 if (version != RespVersion.RESP3) {
-                    reply.arrayHeader(2);
+                    reply.writeArrayHeader(2);
                 }
-                reply.bulk(nameOf(section.index));
+                reply.writeBulkString(nameOf(section.index));
                 if (includesNext) {
-                    EventReplies.polled(section.count, reply);
+                    EventReplies.writePollHeader(section.count, reply);
                 } else {
-                    reply.arrayHeader(section.count);
+                    reply.writeArrayHeader(section.count);
                 }
                 if (section.count > 0) {
-                    reply.frames(events, section.endOffset - encoded.readerIndex());
+                    reply.writeFrames(events, section.endOffset - encoded.readerIndex());
                 }
                 if (includesNext) {
-                    EventReplies.next(next.applyAsLong(section.index), reply);
+                    EventReplies.writeNextPosition(next.applyAsLong(section.index), reply);
                 }
             }
             return out;
@@ -166,7 +166,7 @@ final class PollPage {
                 ByteBufUtil.writeAscii(json, includesNext ? "\":{\"events\":[" : "\":[");
                 if (section.count > 0) {
                     encoded.skipBytes(encoded.readerIndex() > 0 ? 1 : 0); // the comma
-                    writer.frames(events, section.endOffset - encoded.readerIndex());
+                    writer.writeFrames(events, section.endOffset - encoded.readerIndex());
                 }
                 json.writeByte(']');
                 if (includesNext) {
@@ -176,7 +176,7 @@ final class PollPage {
                 }
             }
             json.writeByte('}');
-            reply.bulk(text);
+            reply.writeBulkString(text);
         } finally {
             text.release();
         }

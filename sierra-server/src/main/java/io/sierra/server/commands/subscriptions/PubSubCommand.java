@@ -16,11 +16,18 @@ import java.util.List;
 final class PubSubCommand extends EventLoopCommand {
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        ChannelSubscriberCounts channels = client.frontEnd().metrics().channels();
+        ChannelSubscriberCounts channels =
+                client.connectionServices().metrics().channelSubscribers();
         switch (request.upperCaseText(1)) {
             case "CHANNELS" -> channels(request, channels, client);
             case "NUMSUB" -> subscribers(request, channels, client);
-            case "NUMPAT" -> client.reply().integer(client.frontEnd().metrics().patterns().count());
+            case "NUMPAT" ->
+                    client.replyWriter()
+                            .writeInteger(
+                                    client.connectionServices()
+                                            .metrics()
+                                            .patternSubscribers()
+                                            .channelCount());
             default -> throw unknownSubcommand(request);
         }
     }
@@ -34,20 +41,21 @@ final class PubSubCommand extends EventLoopCommand {
                         .filter(name -> isVisibleTo(name.array(), client))
                         .filter(name -> pattern.matches(name.array(), name.capacity()))
                         .toList();
-        RespWriter out = client.reply();
-        out.arrayHeader(matching.size());
-        matching.forEach(name -> out.bulk(name.array()));
+        RespWriter out = client.replyWriter();
+        out.writeArrayHeader(matching.size());
+        matching.forEach(name -> out.writeBulkString(name.array()));
     }
 
     /** {@code NUMSUB [channel …]}: returns the number of subscribers of each channel. */
     private static void subscribers(
             Arguments request, ChannelSubscriberCounts channels, CommandDispatcher client) {
-        RespWriter out = client.reply();
-        out.arrayHeader(2 * (request.count() - 2));
+        RespWriter out = client.replyWriter();
+        out.writeArrayHeader(2 * (request.count() - 2));
         for (int i = 2; i < request.count(); i++) {
-            out.bulk(request.bytes(i));
+            out.writeBulkString(request.bytes(i));
             boolean isVisible = isVisibleTo(request.bytes(i), client);
-            out.integer(isVisible ? channels.usersOf(ByteBuffer.wrap(request.bytes(i))) : 0);
+            out.writeInteger(
+                    isVisible ? channels.subscriberCount(ByteBuffer.wrap(request.bytes(i))) : 0);
         }
     }
 
@@ -56,6 +64,6 @@ final class PubSubCommand extends EventLoopCommand {
         return !(ChannelName.parse(channel, PartitionKeyRule.NAME)
                         instanceof ChannelName.Events(var command))
                 || ClientSubscriptionManager.streamsOf(command).stream()
-                        .allMatch(client.access()::sees);
+                        .allMatch(client.permissions()::mayRead);
     }
 }

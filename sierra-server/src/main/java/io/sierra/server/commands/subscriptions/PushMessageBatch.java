@@ -15,11 +15,11 @@ record PushMessageBatch(
         ClientSubscription subscription, PendingPushMessages pushes, int events, boolean last)
         implements EventLoopCompletion {
     @Override
-    public void onEventLoop() {
+    public void runOnEventLoop() {
         if (subscription.isCancelled()) {
             pushes.discard();
         } else {
-            connection().push(pushes, events);
+            connection().sendPushMessages(pushes, events);
         }
         if (last) {
             subscription.onEnded();

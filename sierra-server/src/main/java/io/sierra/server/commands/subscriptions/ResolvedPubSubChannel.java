@@ -24,20 +24,20 @@ sealed interface ResolvedPubSubChannel {
     /** An unrelated channel or pattern, which never receives a message. */
     record Silence() implements ResolvedPubSubChannel {}
 
-    record Refused(Failure failure) implements ResolvedPubSubChannel {}
+    record Rejected(Failure failure) implements ResolvedPubSubChannel {}
 
     static ResolvedPubSubChannel ofChannel(byte[] channel, PartitionKeyRule keyRule) {
         return switch (ChannelName.parse(channel, keyRule)) {
             case ChannelName.Events(var command) ->
                     new Events(command, EventFilter.ALL, PushFormat.ofChannel(channel));
             case ChannelName.Silent() -> new Silence();
-            case ChannelName.Refused(var failure) -> new Refused(failure);
+            case ChannelName.Rejected(var failure) -> new Rejected(failure);
         };
     }
 
     static ResolvedPubSubChannel ofPattern(byte[] pattern, int partitionCount) {
         if (pattern.length > MAX_PATTERN_BYTES) {
-            return new Refused(
+            return new Rejected(
                     new Failure.InvalidArgument(
                             "pattern is longer than " + MAX_PATTERN_BYTES + " bytes"));
         }
@@ -50,7 +50,7 @@ sealed interface ResolvedPubSubChannel {
             case ChannelPattern.Partitions partitions -> {
                 PushFormat format = PushFormat.ofPattern(pattern, ChannelNameWriter.ofPartitions());
                 yield partitions
-                        .command(partitionCount)
+                        .toSubscribeCommand(partitionCount)
                         .<ResolvedPubSubChannel>map(c -> new Events(c, EventFilter.ALL, format))
                         .orElseGet(() -> noPartition(pattern, partitionCount));
             }
@@ -60,12 +60,12 @@ sealed interface ResolvedPubSubChannel {
                             EventFilter.ALL,
                             PushFormat.ofPattern(pattern, ChannelNameWriter.ofEverything()));
             case ChannelPattern.Silent() -> new Silence();
-            case ChannelPattern.Refused(var failure) -> new Refused(failure);
+            case ChannelPattern.Rejected(var failure) -> new Rejected(failure);
         };
     }
 
-    private static Refused noPartition(byte[] pattern, int partitionCount) {
-        return new Refused(
+    private static Rejected noPartition(byte[] pattern, int partitionCount) {
+        return new Rejected(
                 new Failure.InvalidArgument(
                         "channel '%s' matches no partition: partition ids range from 0 to %d"
                                 .formatted(TextExcerpt.of(pattern), partitionCount - 1)));

@@ -8,7 +8,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 import java.util.List;
@@ -33,20 +33,20 @@ final class StreamGroupReplies {
     static void answer(Arguments request, CommandDispatcher client) {
         int maxIds = request.count() > 2 ? maxIds(request.text(2)) : DEFAULT_IDS;
         String streamFilter = request.count() > 3 ? request.text(3) : null;
-        User limits = client.access().limits();
+        User limits = client.permissions().userIfRestricted();
         Predicate<StreamId> isVisible =
                 stream ->
                         (streamFilter == null || stream.toString().equals(streamFilter))
-                                && (limits == null || limits.sees(stream));
+                                && (limits == null || limits.mayRead(stream));
         StreamGroupLister overview =
                 new StreamGroupLister(client.node(), client.commands().streamGroups());
-        GroupCommandSupport.beginListing(
+        GroupCommandSupport.beginBlockingAfterReadBarrier(
                 client,
                 () -> {
-                    List<Shown> groups = overview.all(isVisible, maxIds);
+                    List<Shown> groups = overview.listAll(isVisible, maxIds);
                     return () -> {
-                        RespWriter out = client.reply();
-                        out.arrayHeader(groups.size());
+                        RespWriter out = client.replyWriter();
+                        out.writeArrayHeader(groups.size());
                         groups.forEach(group -> write(group, out));
                     };
                 });
@@ -54,7 +54,7 @@ final class StreamGroupReplies {
 
     private static int maxIds(String word) {
         if (!word.matches("\\d{1,5}") || Integer.parseInt(word) > MAX_IDS) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR the number of ids after WORKERS must be 0 to " + MAX_IDS);
         }
         return Integer.parseInt(word);
@@ -62,21 +62,21 @@ final class StreamGroupReplies {
 
     private static void write(Shown group, RespWriter out) {
         GroupStatus status = group.status();
-        out.mapHeader(7);
-        out.key(STREAM_ID);
-        out.bulk(status.stream().utf8());
-        out.key(GROUP);
-        out.bulk(status.group());
-        out.key(LAG);
-        out.integer(status.lag());
-        out.key(PENDING);
-        out.integer(status.pending());
-        out.key(CONSUMERS);
-        out.integer(status.consumers());
-        out.key(SET_ASIDE);
-        out.integer(status.setAside());
-        out.key(SET_ASIDE_IDS);
-        out.arrayHeader(group.setAside().size());
-        group.setAside().forEach(entry -> out.bulk(entry.id()));
+        out.writeMapHeader(7);
+        out.writeKey(STREAM_ID);
+        out.writeBulkString(status.stream().utf8());
+        out.writeKey(GROUP);
+        out.writeBulkString(status.group());
+        out.writeKey(LAG);
+        out.writeInteger(status.lag());
+        out.writeKey(PENDING);
+        out.writeInteger(status.pending());
+        out.writeKey(CONSUMERS);
+        out.writeInteger(status.consumers());
+        out.writeKey(SET_ASIDE);
+        out.writeInteger(status.setAside());
+        out.writeKey(SET_ASIDE_IDS);
+        out.writeArrayHeader(group.setAside().size());
+        group.setAside().forEach(entry -> out.writeBulkString(entry.id()));
     }
 }

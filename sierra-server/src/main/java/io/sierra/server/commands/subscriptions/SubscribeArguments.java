@@ -14,7 +14,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.MisspelledOptionDetector;
 import io.sierra.server.commands.PartitionSetParser;
 import io.sierra.server.commands.push.ParsedPartitions;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.text.UnsignedLongParser;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,7 +59,7 @@ final class SubscribeArguments {
         SequencedSet<KeyedStream> streams = takeKeyedStreams();
         takeFrom("stream id version value", this::takeStreamPair);
         takeWindowAndOptions();
-        refuseMistypedMap(streams);
+        rejectMistypedMap(streams);
         List<StreamStart> starts = new ArrayList<>(streams.size());
         for (KeyedStream stream : streams) {
             Start start = streamStarts.getOrDefault(stream.streamId, defaultStart);
@@ -73,11 +73,11 @@ final class SubscribeArguments {
         ParsedPartitions partitions =
                 word == null ? null : ParsedPartitions.of(word, words.options().keyRule().get());
         if (partitions == null) {
-            throw words.unexpected(PartitionSetParser.FORM);
+            throw words.unexpectedArgumentError(PartitionSetParser.FORM);
         }
         Failure problem = partitions.tagProblem();
         if (problem != null) {
-            throw new RefusedException(problem);
+            throw new CommandRejectedException(problem);
         }
         words.skip();
         takePartitionStarts();
@@ -90,12 +90,12 @@ final class SubscribeArguments {
     SubscribePartitions takeStartOfAll() {
         int from = words.position();
         if (!words.takeKeyword(FROM)) {
-            throw words.unexpected("FROM or DELETE, or MAXDELIVERIES, RETRY or SKIP");
+            throw words.unexpectedArgumentError("FROM or DELETE, or MAXDELIVERIES, RETRY or SKIP");
         }
         if (words.takeKeyword("START")) {
             defaultStart = new Start.At(0);
         } else {
-            words.backTo(from);
+            words.rewindTo(from);
             takePartitionStarts();
         }
         words.requireEnd();
@@ -121,9 +121,10 @@ final class SubscribeArguments {
                     words.takeStreamId(streams.isEmpty() ? "stream id" : "end of input");
             PartitionKey explicitKey =
                     words.takeKeyword(PARTITION_KEY) ? words.takePartitionKey() : null;
-            streams.add(new KeyedStream(streamId, words.keyOf(streamId, explicitKey)));
-            OPTIONS.refuseMisspelt(words, this::takeValueOf);
-            MisplacedOptionDetector.refuseMisplaced(words);
+            streams.add(
+                    new KeyedStream(streamId, words.resolvePartitionKey(streamId, explicitKey)));
+            OPTIONS.rejectIfMisspelled(words, this::takeValueOf);
+            MisplacedOptionDetector.rejectMisplaced(words);
         } while (!words.atEnd() && !isAtClause());
         return streams;
     }
@@ -132,7 +133,7 @@ final class SubscribeArguments {
      * Rejects a MAP that has a surplus id and also omits a stream, which would skip its history.
      * Either alone can be intended, as when several subscriptions share one map.
      */
-    private void refuseMistypedMap(SequencedSet<KeyedStream> streams) {
+    private void rejectMistypedMap(SequencedSet<KeyedStream> streams) {
         Set<StreamId> surplus = new HashSet<>(streamStarts.keySet());
         streams.forEach(stream -> surplus.remove(stream.streamId));
         if (surplus.isEmpty()) {
@@ -152,7 +153,7 @@ final class SubscribeArguments {
             case FROM -> takeStart("", this::takeStreamPair);
             case WINDOW -> words.takePositiveNumber();
             case WITH -> new SubscriptionOptionParser(words).take();
-            default -> words.takeOptionalKey();
+            default -> words.takePartitionKeyOptionValue();
         }
     }
 
@@ -177,13 +178,13 @@ final class SubscribeArguments {
             return;
         }
         if (words.takeNumber()) {
-            defaultStart = new Start.At(words.cutNumber());
+            defaultStart = new Start.At(words.lastNumberClamped());
         } else if (words.takeKeyword("TIME")) {
             defaultStart = new Start.AtTime(words.takeTime("TIME"));
         } else if (!words.takeKeyword("MAP")) {
-            throw words.unexpected("LATEST, number, TIME or MAP");
+            throw words.unexpectedArgumentError("LATEST, number, TIME or MAP");
         } else if (!takePair.getAsBoolean()) {
-            throw words.unexpected(pair);
+            throw words.unexpectedArgumentError(pair);
         } else {
             boolean isPair = true;
             while (isPair) {
@@ -214,7 +215,7 @@ final class SubscribeArguments {
         if (pair == null || equals < 0) {
             return false;
         }
-        int partitionId = UnsignedLongParser.partitionId(Arrays.copyOf(pair, equals));
+        int partitionId = UnsignedLongParser.parsePartitionId(Arrays.copyOf(pair, equals));
         Start start = startAt(pair, equals);
         if (start == null || partitionId == UnsignedLongParser.NONE) {
             return false;
@@ -237,7 +238,7 @@ final class SubscribeArguments {
     private static @Nullable Start startAt(byte[] pair, int equals) {
         byte[] number = Arrays.copyOfRange(pair, equals + 1, pair.length);
         return UnsignedLongParser.isValid(number)
-                ? new Start.At(UnsignedLongParser.parseCut(number))
+                ? new Start.At(UnsignedLongParser.parseClamped(number))
                 : null;
     }
 

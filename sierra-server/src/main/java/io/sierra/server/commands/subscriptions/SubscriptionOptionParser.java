@@ -75,25 +75,25 @@ final class SubscriptionOptionParser {
 
     private void takeOption() {
         if (words.takeKeyword(CAUGHTUP)) {
-            ArgumentCursor.requireFirst(!caughtUp, "caughtup");
+            ArgumentCursor.requireNotDuplicate(!caughtUp, "caughtup");
             caughtUp = true;
         } else if (words.takeKeyword(HEARTBEAT)) {
-            ArgumentCursor.requireFirst(heartbeatMillis == 0, "heartbeat");
+            ArgumentCursor.requireNotDuplicate(heartbeatMillis == 0, "heartbeat");
             heartbeatMillis = takeHeartbeat();
         } else if (words.takeKeyword(FORMAT)) {
-            ArgumentCursor.requireFirst(!json, "format");
+            ArgumentCursor.requireNotDuplicate(!json, "format");
             if (!words.takeKeyword("JSON")) {
-                throw words.unexpected("JSON after FORMAT");
+                throw words.unexpectedArgumentError("JSON after FORMAT");
             }
             json = true;
         } else if (words.takeKeyword(PUSH)) {
-            ArgumentCursor.requireFirst(pushKind == null, "push kind");
+            ArgumentCursor.requireNotDuplicate(pushKind == null, "push kind");
             pushKind = takePushKind();
         } else if (words.takeKeyword(GROUP)) {
-            ArgumentCursor.requireFirst(group == null, "group");
+            ArgumentCursor.requireNotDuplicate(group == null, "group");
             group = GroupCommandSupport.takeGroup(words);
         } else if (!filter.takeNames() && !filter.takeStreamPrefix()) {
-            throw words.unexpected(
+            throw words.unexpectedArgumentError(
                     "CAUGHTUP, HEARTBEAT, NAMES, STREAMPREFIX, FORMAT, PUSH or GROUP");
         }
     }
@@ -108,9 +108,9 @@ final class SubscriptionOptionParser {
     }
 
     private String takePushKind() {
-        byte[] word = words.takeData();
+        byte[] word = words.takeBytes();
         if (word == null) {
-            throw words.unexpected("kind after PUSH");
+            throw words.unexpectedArgumentError("kind after PUSH");
         }
         String kind = new String(word, StandardCharsets.UTF_8);
         if (!PUSH_KIND.matcher(kind).matches()) {

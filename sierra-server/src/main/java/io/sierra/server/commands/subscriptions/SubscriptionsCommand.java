@@ -13,7 +13,7 @@ import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.commands.LongPollReply;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.state.KnownPartitionEndsCheck;
@@ -63,7 +63,7 @@ final class SubscriptionsCommand extends EventLoopCommand {
                     || (progress != null
                             && progress.positions().stream()
                                     .map(Position::stream)
-                                    .allMatch(stream -> stream == null || limits.sees(stream)));
+                                    .allMatch(stream -> stream == null || limits.mayRead(stream)));
         }
     }
 
@@ -78,39 +78,41 @@ final class SubscriptionsCommand extends EventLoopCommand {
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        User limits = client.access().limits();
-        if (request.count() == 2 && request.is(1, "GROUPS")) {
+        User limits = client.permissions().userIfRestricted();
+        if (request.count() == 2 && request.isKeyword(1, "GROUPS")) {
             ConsumerGroupReplies.answer(client, /* stream= */ null);
             return;
         }
-        if (request.count() == 2 && request.is(1, "REWOUND")) {
+        if (request.count() == 2 && request.isKeyword(1, "REWOUND")) {
             ConsumerGroupReplies.answerRewound(client);
             return;
         }
-        if (request.count() == 4 && request.is(1, "GROUPS") && request.is(2, "STREAM")) {
+        if (request.count() == 4
+                && request.isKeyword(1, "GROUPS")
+                && request.isKeyword(2, "STREAM")) {
             ConsumerGroupReplies.answer(client, request.text(3));
             return;
         }
 
-        if (request.count() >= 2 && request.count() <= 4 && request.is(1, "WORKERS")) {
+        if (request.count() >= 2 && request.count() <= 4 && request.isKeyword(1, "WORKERS")) {
             StreamGroupReplies.answer(request, client);
             return;
         }
         boolean isPlain = request.count() == 1;
-        if (!isPlain && !(request.count() == 3 && request.is(1, "POSITIONS"))) {
-            throw new RefusedException(
+        if (!isPlain && !(request.count() == 3 && request.isKeyword(1, "POSITIONS"))) {
+            throw new CommandRejectedException(
                     "ERR syntax error, expected ESUBS [POSITIONS n] or ESUBS GROUPS or ESUBS"
                         + " WORKERS [n [stream]] or ESUBS GROUP name [AFTER cursor] [COUNT n] or"
                         + " ESUBS REWOUND");
         }
         if (!isPlain && !request.text(2).matches("\\d{1,9}")) {
-            throw new RefusedException("ERR POSITIONS must be a non-negative integer");
+            throw new CommandRejectedException("ERR POSITIONS must be a non-negative integer");
         }
         int maxPositions = isPlain ? DEFAULT_POSITIONS : Integer.parseInt(request.text(2));
         IncrementalArrayReply reply =
                 new IncrementalArrayReply(client, "ask for fewer POSITIONS, or use CLIENT LIST");
         StalenessGuard guard = client.stalenessGuard();
-        client.async().beginBlocking(() -> find(limits, maxPositions, guard, client, reply));
+        client.asyncCommand().beginBlocking(() -> find(limits, maxPositions, guard, client, reply));
     }
 
     /** Collects the subscriptions. May block, because stream ends come from disk or other nodes. */
@@ -128,7 +130,7 @@ final class SubscriptionsCommand extends EventLoopCommand {
             Function<SubscriptionProgress, OptionalLong> lag =
                     progress ->
                             confirmed.covers(progress)
-                                    ? OptionalLong.of(calculator.of(progress))
+                                    ? OptionalLong.of(calculator.lagOf(progress))
                                     : OptionalLong.empty();
             SubscriptionRegistry.of(client)
                     .all()
@@ -142,7 +144,7 @@ final class SubscriptionsCommand extends EventLoopCommand {
                             entry -> reply.add(out -> write(entry, lag, maxPositions, out)));
             addPollers(ends, lag, maxPositions, client, reply);
             return reply::send;
-        } catch (RefusedException e) {
+        } catch (CommandRejectedException e) {
             return () -> {
                 throw e;
             };
@@ -156,8 +158,8 @@ final class SubscriptionsCommand extends EventLoopCommand {
             CommandDispatcher client,
             IncrementalArrayReply reply) {
         long now = client.commands().groups().clock().nanoTime();
-        boolean isLagKnown = KnownPartitionEndsCheck.areKnown(client.node());
-        client.frontEnd()
+        boolean isLagKnown = KnownPartitionEndsCheck.areAllEndsKnown(client.node());
+        client.connectionServices()
                 .pollers()
                 .statuses(now)
                 .forEachOrdered(poller ->
@@ -172,10 +174,10 @@ final class SubscriptionsCommand extends EventLoopCommand {
     /** Starts a poller's map, which has the fields of a subscription and {@code idle_ms}. */
     private static void write(
             FeedConsumerStatus poller, boolean hasProgress, long nowNanos, RespWriter out) {
-        out.mapHeader((hasProgress ? 12 : 6) + (poller.group() == null ? 0 : 1));
+        out.writeMapHeader((hasProgress ? 12 : 6) + (poller.group() == null ? 0 : 1));
         writeIdentity(poller.id(), poller.origin(), poller.name(), poller.group(), out);
-        out.key(IDLE_MS);
-        out.integer(TimeUnit.NANOSECONDS.toMillis(poller.idleNanos(nowNanos)));
+        out.writeKey(IDLE_MS);
+        out.writeInteger(TimeUnit.NANOSECONDS.toMillis(poller.idleNanos(nowNanos)));
     }
 
     private static SubscriptionStatus entry(ClientSubscription subscription) {
@@ -196,7 +198,7 @@ final class SubscriptionsCommand extends EventLoopCommand {
         ClientConnection owner = subscription.connection();
         SubscriptionProgress progress = entry.progress;
         String group = subscription.groupName();
-        out.mapHeader((progress == null ? 5 : 11) + (group == null ? 0 : 1));
+        out.writeMapHeader((progress == null ? 5 : 11) + (group == null ? 0 : 1));
         writeIdentity(
                 subscription.id(),
                 LongPollReply.originOf(owner),
@@ -214,19 +216,19 @@ final class SubscriptionsCommand extends EventLoopCommand {
             String name,
             @Nullable String group,
             RespWriter out) {
-        out.key(SUBSCRIPTION_ID);
-        out.uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
-        out.key(CLIENT_ID);
-        out.integer(origin.clientId());
-        out.key(ADDRESS);
-        out.bulk(origin.address());
-        out.key(NAME);
-        out.bulk(name);
-        out.key(USER);
-        out.bulk(origin.user());
+        out.writeKey(SUBSCRIPTION_ID);
+        out.writeUuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        out.writeKey(CLIENT_ID);
+        out.writeInteger(origin.clientId());
+        out.writeKey(ADDRESS);
+        out.writeBulkString(origin.address());
+        out.writeKey(NAME);
+        out.writeBulkString(name);
+        out.writeKey(USER);
+        out.writeBulkString(origin.user());
         if (group != null) {
-            out.key(GROUP);
-            out.bulk(group);
+            out.writeKey(GROUP);
+            out.writeBulkString(group);
         }
     }
 
@@ -236,47 +238,47 @@ final class SubscriptionsCommand extends EventLoopCommand {
             int maxPositions,
             RespWriter out) {
         boolean areStreams = progress.positions().stream().anyMatch(item -> item.stream() != null);
-        out.key(areStreams ? STREAMS : PARTITIONS);
-        out.integer(progress.positions().size());
-        out.key(SENT);
-        out.integer(progress.sentEvents());
-        out.key(ACKNOWLEDGED);
-        out.integer(progress.acknowledgedEvents());
-        out.key(WINDOW);
+        out.writeKey(areStreams ? STREAMS : PARTITIONS);
+        out.writeInteger(progress.positions().size());
+        out.writeKey(SENT);
+        out.writeInteger(progress.sentEvents());
+        out.writeKey(ACKNOWLEDGED);
+        out.writeInteger(progress.acknowledgedEvents());
+        out.writeKey(WINDOW);
         writeIf(progress.window() != Long.MAX_VALUE, progress.window(), out);
-        out.key(LAG);
-        lag.apply(progress).ifPresentOrElse(out::integer, out::nullValue);
-        out.key(POSITIONS);
+        out.writeKey(LAG);
+        lag.apply(progress).ifPresentOrElse(out::writeInteger, out::writeNull);
+        out.writeKey(POSITIONS);
         List<Position> shown =
                 progress.positions().stream()
                         .sorted(Comparator.comparingLong(Position::lag).reversed())
                         .limit(maxPositions)
                         .toList();
-        out.arrayHeader(shown.size());
+        out.writeArrayHeader(shown.size());
         shown.forEach(position -> write(position, out));
     }
 
     private static void write(Position position, RespWriter out) {
         StreamId stream = position.stream();
-        out.mapHeader(3);
+        out.writeMapHeader(3);
         if (stream == null) {
-            out.key(PARTITION_ID);
-            out.integer(position.partitionId());
+            out.writeKey(PARTITION_ID);
+            out.writeInteger(position.partitionId());
         } else {
-            out.key(STREAM_ID);
-            out.bulk(stream.utf8());
+            out.writeKey(STREAM_ID);
+            out.writeBulkString(stream.utf8());
         }
-        out.key(NEXT);
+        out.writeKey(NEXT);
         writeIf(position.next() != Position.UNKNOWN, position.next(), out);
-        out.key(END);
-        out.integer(position.end());
+        out.writeKey(END);
+        out.writeInteger(position.end());
     }
 
     private static void writeIf(boolean isKnown, long value, RespWriter out) {
         if (isKnown) {
-            out.integer(value);
+            out.writeInteger(value);
         } else {
-            out.nullValue();
+            out.writeNull();
         }
     }
 }

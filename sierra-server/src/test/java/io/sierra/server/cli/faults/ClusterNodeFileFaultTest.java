@@ -57,7 +57,7 @@ final class ClusterNodeFileFaultTest {
     private RealCluster cluster;
     private Path data;
     private Operator operator;
-    private DirectorySnapshot snapshot;
+    private SavedDirectory snapshot;
 
     @BeforeEach
     void fillCluster() throws Exception {
@@ -90,7 +90,7 @@ final class ClusterNodeFileFaultTest {
         }
         cluster.close();
         addFilesOfPastOperations();
-        snapshot = new DirectorySnapshot(live, home);
+        snapshot = new SavedDirectory(live, home);
     }
 
     /** Healing waits for a donor's compaction if the lost segment had the tombstones (rule R4). */
@@ -114,7 +114,7 @@ final class ClusterNodeFileFaultTest {
             try (Device device = FileDevice.open(cluster.data(node))) {
                 new ResizeRequest(1, NODES).write(device);
                 new LostDisks(Set.of(new Member(2, 17))).write(device);
-                ClockJumpDetector.noteLook(device, Instant.now(), List.of(1, 1));
+                ClockJumpDetector.recordCheckTime(device, Instant.now(), List.of(1, 1));
             }
         }
     }

@@ -75,7 +75,7 @@ record FileFault(Kind kind, String path, int seed) {
         return faults;
     }
 
-    void apply(Path directory, DirectorySnapshot snapshot) throws IOException {
+    void apply(Path directory, SavedDirectory snapshot) throws IOException {
         Path file = directory.resolve(path);
         switch (kind) {
             case DELETE -> snapshot.remove(file);
@@ -89,7 +89,7 @@ record FileFault(Kind kind, String path, int seed) {
         }
     }
 
-    private static void empty(Path file, DirectorySnapshot snapshot) throws IOException {
+    private static void empty(Path file, SavedDirectory snapshot) throws IOException {
         if (!Files.isDirectory(file, NOFOLLOW_LINKS)) {
             Files.write(file, new byte[0]);
             return;

@@ -35,7 +35,7 @@ final class SingleServerFileFaultTest {
     private Path data;
     private String backups;
     private Operator operator;
-    private DirectorySnapshot snapshot;
+    private SavedDirectory snapshot;
 
     @BeforeEach
     void fillStore() throws Exception {
@@ -56,7 +56,7 @@ final class SingleServerFileFaultTest {
         }
         operator.addFilesOfPastRecoveries();
         assertSuccess(operator.run("backup", backups));
-        snapshot = new DirectorySnapshot(live, home);
+        snapshot = new SavedDirectory(live, home);
     }
 
     @TestFactory

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.events;
 
-import static io.sierra.server.commands.Requests.refusal;
+import static io.sierra.server.commands.Requests.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.command.Command;
@@ -80,7 +80,7 @@ class AppendCommandTest {
 
     @Test
     void append_tooManyArguments_errorShowsTheSyntax() {
-        assertThat(refusal("EAPPEND orders order-456 OrderCreated {}"))
+        assertThat(rejection("EAPPEND orders order-456 OrderCreated {}"))
                 .startsWith(
                         "too many values: the form is EAPPEND <stream_id> <event_name> [PAYLOAD")
                 .contains("[TIMESTAMP <time>]");
@@ -128,14 +128,14 @@ class AppendCommandTest {
         "1969-12-31T23:59:59Z, 1969-12-31T23:59:59Z"
     })
     void append_timestampOutOfRange_isRejected(String time, String shown) {
-        assertThat(refusal("EAPPEND s E TIMESTAMP " + time))
+        assertThat(rejection("EAPPEND s E TIMESTAMP " + time))
                 .isEqualTo("TIMESTAMP must be between 1970 and 2262, not " + shown);
         assertThat(ScanCommandTest.stream("ESCAN s - + TOTIME " + time)).isNotNull();
     }
 
     @Test
     void append_timestampInNanoseconds_isRejected() {
-        assertThat(refusal("EAPPEND s E TIMESTAMP 1700000000123456789"))
+        assertThat(rejection("EAPPEND s E TIMESTAMP 1700000000123456789"))
                 .isEqualTo("TIMESTAMP must be between 1970 and 2262, not 1700000000123456789 ms");
     }
 
@@ -144,9 +144,9 @@ class AppendCommandTest {
         Append longest = (Append) command("EAPPEND s " + "é".repeat(127) + "x");
 
         assertThat(longest.event().name()).hasSize(255);
-        assertThat(refusal("EAPPEND s " + "é".repeat(128)))
+        assertThat(rejection("EAPPEND s " + "é".repeat(128)))
                 .isEqualTo("event name must be at most 255 bytes in length, but got 256");
-        assertThat(refusal("EMAPPEND " + SOME_UUID + " s " + "x".repeat(256)))
+        assertThat(rejection("EMAPPEND " + SOME_UUID + " s " + "x".repeat(256)))
                 .isEqualTo("event name must be at most 255 bytes in length, but got 256");
     }
 
@@ -175,7 +175,7 @@ class AppendCommandTest {
     @Test
     void appendMany_streamNamedLikeAnOption_isAcceptedOnlyForTheFirstEvent() {
         assertThat(command("EMAPPEND " + SOME_UUID + " PAYLOAD E")).isInstanceOf(AppendMany.class);
-        assertThat(refusal("EMAPPEND " + SOME_UUID + " s E payload"))
+        assertThat(rejection("EMAPPEND " + SOME_UUID + " s E payload"))
                 .isEqualTo("unexpected end of input: expected data after PAYLOAD");
     }
 
@@ -195,9 +195,9 @@ class AppendCommandTest {
         "PARTITION_KY 550e8400-e29b-41d4-a716-446655440000, PARTITION_KEY"
     })
     void appendMany_misspeltOption_isRejectedWithAHint(String options, String intended) {
-        assertThat(refusal("EMAPPEND " + SOME_UUID + " s E " + options))
+        assertThat(rejection("EMAPPEND " + SOME_UUID + " s E " + options))
                 .startsWith("did you mean " + intended + " instead of '");
-        assertThat(refusal("EMAPPEND " + SOME_UUID + " s E s2 E " + options))
+        assertThat(rejection("EMAPPEND " + SOME_UUID + " s E s2 E " + options))
                 .startsWith("did you mean " + intended + " instead of '");
     }
 
@@ -233,7 +233,7 @@ class AppendCommandTest {
         assertThat(command.events())
                 .map(event -> event.streamId().toString())
                 .containsExactly("s", "TIMESTAMPS");
-        assertThat(Requests.refusal(Requests.words(events + " s E TIMESTAMS 5", options)))
+        assertThat(Requests.rejection(Requests.words(events + " s E TIMESTAMS 5", options)))
                 .startsWith("did you mean TIMESTAMP");
     }
 
@@ -243,10 +243,10 @@ class AppendCommandTest {
         String word = option.endsWith("exists") ? "exists" : "any";
         String expected = "strict versioning mode rejects EXPECTED_VERSION " + word;
 
-        assertThat(Requests.refusal(Requests.words("EAPPEND s E" + option, STRICT)))
+        assertThat(Requests.rejection(Requests.words("EAPPEND s E" + option, STRICT)))
                 .isEqualTo(expected);
         assertThat(
-                        Requests.refusal(
+                        Requests.rejection(
                                 Requests.words(
                                         "EMAPPEND "
                                                 + SOME_UUID

@@ -16,7 +16,7 @@ final class EraseCommandTest {
         Failure failure = new Failure.NoLeader(3);
         try (TestServer server = new TestServer();
                 RespClient client = server.connect()) {
-            server.node.follow((receiver, _) -> receiver.found(0, failure));
+            server.node.follow((receiver, _) -> receiver.onResult(0, failure));
 
             assertThat(client.callWithText("EERASE", "客户-1", "-", "+"))
                     .isEqualTo("-" + ErrorReplies.of(failure) + "\r\n");

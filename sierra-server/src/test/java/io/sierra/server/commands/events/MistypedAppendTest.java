@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.server.commands.Requests;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -173,7 +173,7 @@ final class MistypedAppendTest {
     private static void assertRejected(String line, String advice) {
         assertThatThrownBy(() -> parse(line))
                 .as(line)
-                .isInstanceOf(RefusedException.class)
+                .isInstanceOf(CommandRejectedException.class)
                 .hasMessageContaining(advice);
     }
 

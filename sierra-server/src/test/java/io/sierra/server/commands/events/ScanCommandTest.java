@@ -1,6 +1,6 @@
 package io.sierra.server.commands.events;
 
-import static io.sierra.server.commands.Requests.refusal;
+import static io.sierra.server.commands.Requests.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.command.Command.PartitionSelector;
@@ -160,7 +160,7 @@ class ScanCommandTest {
                         + " 'PARTITION_KEY'"
             })
     void invalidArguments_areRejected(String line, String problem) {
-        assertThat(refusal(line)).isEqualTo(problem);
+        assertThat(rejection(line)).isEqualTo(problem);
     }
 
     @Test

@@ -419,7 +419,7 @@ final class FeedGroupTest {
     }
 
     @Test
-    void newConsumers_areRefusedWhenTheBudgetIsUsed() throws Exception {
+    void newConsumers_areRejectedWhenTheBudgetIsUsed() throws Exception {
         restart(settings -> {
             settings.memoryBytes = 16 << 20;
             settings.pageBytes = 4 << 20;

@@ -267,7 +267,7 @@ final class GroupHoldTest {
     }
 
     @Test
-    void invalidHolds_areRefused_andUnknownStreamsAreIgnored() throws IOException {
+    void invalidHolds_areRejected_andUnknownStreamsAreIgnored() throws IOException {
         assertThat(client.error("EFEED", "HOLD", 0, "x")).contains("HOLD needs GROUP");
         assertThat(client.error(a.command("HOLD", "x"))).contains("partition_id after HOLD");
         assertThat(client.error(a.command("HOLD", 0))).contains("stream_id after HOLD");

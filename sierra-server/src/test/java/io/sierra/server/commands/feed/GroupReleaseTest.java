@@ -309,7 +309,7 @@ final class GroupReleaseTest {
     }
 
     @Test
-    void invalidOptions_areRefused() throws IOException {
+    void invalidOptions_areRejected() throws IOException {
         assertThat(client.error("EFEED", "MAXDELIVERIES", 5)).contains("needs GROUP");
         assertThat(client.error(a.command("MAXDELIVERIES", 1))).contains("must be 2 to 1000");
         assertThat(client.error(a.command("REJECT", 0, 0, "", "PARK", "RELEASE")))

@@ -94,7 +94,7 @@ final class TrimBeforeGroupTest {
         return trimmer.run((Object[]) ("ETRIM " + arguments).split(" ")).get("events").number();
     }
 
-    private void assertRefused(String arguments, String groups) throws IOException {
+    private void assertRejected(String arguments, String groups) throws IOException {
         assertThat(trimmer.error((Object[]) ("ETRIM " + arguments).split(" ")))
                 .startsWith("UNACKED ")
                 .contains(": " + groups + ". Try again");
@@ -106,9 +106,9 @@ final class TrimBeforeGroupTest {
         worker.poll(client, "COUNT", 1);
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRefused("cart BEFORE 2", "'g'");
-        assertRefused("cart KEEP 0", "'g'");
-        assertRefused("cart ALL", "'g'");
+        assertRejected("cart BEFORE 2", "'g'");
+        assertRejected("cart KEEP 0", "'g'");
+        assertRejected("cart ALL", "'g'");
         assertThat(trim("cart ALL FORCE")).isEqualTo(2);
     }
 
@@ -120,7 +120,7 @@ final class TrimBeforeGroupTest {
         worker.poll(client, "NAMES", 1, "Filled");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRefused("cart ALL", "'g'");
+        assertRejected("cart ALL", "'g'");
         worker.poll(client, "NAMES", 1, "Filled", "LEAVE");
         assertThat(trim("cart ALL")).isEqualTo(2);
     }
@@ -131,7 +131,7 @@ final class TrimBeforeGroupTest {
         worker.poll(client, "LEAVE");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRefused("cart KEEP 1", "'g'");
+        assertRejected("cart KEEP 1", "'g'");
         client.run("EGROUP", "g", "DELETE");
         assertThat(trim("cart ALL")).isEqualTo(2);
     }
@@ -146,7 +146,7 @@ final class TrimBeforeGroupTest {
         worker.poll(client, "FILTERVERSION", 1, "NAMES", 1, "Created");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRefused("cart KEEP 1", "'g'");
+        assertRejected("cart KEEP 1", "'g'");
     }
 
     @Test
@@ -164,7 +164,7 @@ final class TrimBeforeGroupTest {
         duringPauses.add(() -> client.append("cart", "Reopened"));
         duringPauses.add(() -> worker.poll(client));
 
-        assertRefused("cart ALL", "'g'");
+        assertRejected("cart ALL", "'g'");
     }
 
     @Test
@@ -174,7 +174,7 @@ final class TrimBeforeGroupTest {
         duringPauses.add(() -> {});
         isSlow.set(true);
 
-        assertRefused("cart ALL", "'g'");
+        assertRejected("cart ALL", "'g'");
         assertThat(duringPauses).as("no pause").hasSize(1);
     }
 
@@ -185,7 +185,8 @@ final class TrimBeforeGroupTest {
         StreamId cart = StreamId.of("cart");
         List<int[]> barriers = new ArrayList<>();
         try (GroupManager groups = new GroupManager(nodeThatRecords(barriers))) {
-            LaggingGroupFinder finder = groups.laggingGroups(cart, cart.defaultPartitionKey());
+            LaggingGroupFinder finder =
+                    groups.newLaggingGroupFinder(cart, cart.defaultPartitionKey());
             assertThat(finder.find(2)).isEmpty();
             barriers.clear();
 
@@ -235,7 +236,7 @@ final class TrimBeforeGroupTest {
 
     @Test
     void lostState_isNamedAsTheCause_untilTheGroupIsDeleted() throws IOException {
-        StreamId state = GroupManager.streamOf("g");
+        StreamId state = GroupManager.stateStreamOf("g");
         server.appendUnchecked(
                 state.toString(), state.defaultPartitionKey(), "GroupChanged", "{\"after\":7}");
 
@@ -253,7 +254,7 @@ final class TrimBeforeGroupTest {
         assertThat(trim("cart KEEP 2")).isOne();
 
         client.run("EGROUP", "g", "FROM", 0);
-        assertRefused("cart KEEP 1", "'g'");
+        assertRejected("cart KEEP 1", "'g'");
     }
 
     @Test
@@ -270,27 +271,27 @@ final class TrimBeforeGroupTest {
     void trim_keepsPendingAndUndeliveredRedisEntries() throws IOException {
         client.run("XGROUP", "CREATE", "cart", "jobs", 0);
         client.run("XGROUP", "CREATE", "cart", "late", "$");
-        assertRefused("cart KEEP 2", "'jobs'");
+        assertRejected("cart KEEP 2", "'jobs'");
 
         client.run("XREADGROUP", "GROUP", "jobs", "a", "COUNT", 1, "NOACK", "STREAMS", "cart", ">");
         client.run("XREADGROUP", "GROUP", "jobs", "a", "STREAMS", "cart", ">");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRefused("cart ALL", "'jobs'");
+        assertRejected("cart ALL", "'jobs'");
     }
 
     @Test
     void error_namesOnlyTheGroupsThatTheUserMaySee() throws IOException {
         worker.poll(client);
         client.run("XGROUP", "CREATE", "cart", "jobs", 0);
-        assertRefused("cart ALL", "'g', 'jobs'");
+        assertRejected("cart ALL", "'g', 'jobs'");
 
         client.run("ACL", "SETUSER", "owner", "on", ">secret", "~cart*", "+@all");
         client.run("ACL", "SETUSER", "writer", "on", ">secret", "%W~cart*", "+@all");
 
         trimmer.run("AUTH", "owner", "secret");
-        assertRefused("cart ALL", "'jobs' and 1 more");
+        assertRejected("cart ALL", "'jobs' and 1 more");
         trimmer.run("AUTH", "writer", "secret");
-        assertRefused("cart ALL", "2 that this user may not see");
+        assertRejected("cart ALL", "2 that this user may not see");
     }
 }

@@ -134,7 +134,7 @@ class ChannelNameTest {
                 "sierra:all?form=1 | expected from= or window= after '?'"
             })
     void invalidOptionsOrSelectors_areRejected(String channel, String problem) {
-        assertThat(refusal(utf8(channel))).isEqualTo("channel '" + channel + "': " + problem);
+        assertThat(rejection(utf8(channel))).isEqualTo("channel '" + channel + "': " + problem);
     }
 
     @ParameterizedTest
@@ -150,7 +150,7 @@ class ChannelNameTest {
                 "sierra:al?from=0 | did you mean sierra:all?"
             })
     void misspeltChannel_isRejectedWithAHint(String channel, String problem) {
-        assertThat(refusal(utf8(channel))).isEqualTo("channel '" + channel + "': " + problem);
+        assertThat(rejection(utf8(channel))).isEqualTo("channel '" + channel + "': " + problem);
     }
 
     @ParameterizedTest
@@ -162,16 +162,16 @@ class ChannelNameTest {
         "Pk=550e8400-e29b-41d4-a716-446655440000, pk="
     })
     void misspeltOption_isRejectedWithAHint(String options, String intended) {
-        assertThat(refusal(utf8("sierra:stream:s?" + options)))
+        assertThat(rejection(utf8("sierra:stream:s?" + options)))
                 .startsWith("channel 'sierra:stream:s?" + options + "': did you mean " + intended)
                 .endsWith("If this text is part of the stream id, append ?from=latest");
     }
 
     @Test
     void invalidStreamId_isRejected() {
-        assertThat(refusal(utf8("sierra:stream:" + "x".repeat(256))))
+        assertThat(rejection(utf8("sierra:stream:" + "x".repeat(256))))
                 .contains("stream id must be between 1 and 255 bytes in length, but got 256");
-        assertThat(refusal("sierra:stream:\u00FF".getBytes(StandardCharsets.ISO_8859_1)))
+        assertThat(rejection("sierra:stream:\u00FF".getBytes(StandardCharsets.ISO_8859_1)))
                 .endsWith("expected UTF-8");
     }
 
@@ -190,10 +190,10 @@ class ChannelNameTest {
         return ((ChannelName.Events) name).command();
     }
 
-    private static String refusal(byte[] channel) {
+    private static String rejection(byte[] channel) {
         ChannelName name = ChannelName.parse(channel, PartitionKeyRule.TAG);
-        assertThat(name).isInstanceOf(ChannelName.Refused.class);
-        Failure failure = ((ChannelName.Refused) name).failure();
+        assertThat(name).isInstanceOf(ChannelName.Rejected.class);
+        Failure failure = ((ChannelName.Rejected) name).failure();
         assertThat(failure).isInstanceOf(Failure.InvalidArgument.class);
         return ((Failure.InvalidArgument) failure).problem();
     }

@@ -70,7 +70,7 @@ class PushFormatTest {
 
     @Test
     void confirmation_goldenBytes() {
-        assertThat(resp3(out -> DefaultPushFormat.confirmation(SUBSCRIPTION, 2, out)))
+        assertThat(resp3(out -> DefaultPushFormat.writeSubscribeConfirmation(SUBSCRIPTION, 2, out)))
                 .isEqualTo("+ID⏎>3⏎+subscribe⏎+ID⏎:2⏎");
     }
 
@@ -78,7 +78,7 @@ class PushFormatTest {
     void nativeEvent_goldenBytes() {
         PushFormat format = PushFormat.of(SubscriptionOptions.NONE);
 
-        assertThat(resp3(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp3(out -> format.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(
                         ">4⏎+message⏎+ID⏎:5⏎%11⏎+event_id⏎+"
                                 + ID
@@ -96,7 +96,7 @@ class PushFormatTest {
     void nativeJsonEvent_goldenBytes() {
         PushFormat format = PushFormat.of(options(/* json= */ true, null));
 
-        assertThat(resp3(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp3(out -> format.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(">4⏎+message⏎+ID⏎:5⏎" + abbreviateId(JSON_BULK));
     }
 
@@ -104,11 +104,11 @@ class PushFormatTest {
     void nativeCaughtUpHeartbeatAndError_goldenBytes() {
         PushFormat format = PushFormat.of(SubscriptionOptions.NONE);
 
-        assertThat(resp3(out -> format.caughtUp(SUBSCRIPTION, PARTITIONS, out)))
+        assertThat(resp3(out -> format.writeCaughtUp(SUBSCRIPTION, PARTITIONS, out)))
                 .isEqualTo(">3⏎+caughtup⏎+ID⏎%2⏎:3⏎:4⏎:65535⏎:65536⏎");
-        assertThat(resp3(out -> format.heartbeat(SUBSCRIPTION, STREAMS, out)))
+        assertThat(resp3(out -> format.writeHeartbeat(SUBSCRIPTION, STREAMS, out)))
                 .isEqualTo(">3⏎+heartbeat⏎+ID⏎%2⏎$1⏎a⏎:7⏎$2⏎é⏎:7⏎");
-        assertThat(resp3(out -> format.error(SUBSCRIPTION, "gone away", out)))
+        assertThat(resp3(out -> format.writeError(SUBSCRIPTION, "gone away", out)))
                 .isEqualTo(">3⏎+error⏎+ID⏎$9⏎gone away⏎");
     }
 
@@ -116,7 +116,7 @@ class PushFormatTest {
     void flatEvent_goldenBytes() {
         PushFormat format = PushFormat.of(options(/* json= */ false, "My.kind"));
 
-        assertThat(resp3(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp3(out -> format.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(
                         ">4⏎$7⏎My.kind⏎$36⏎ID⏎:5⏎*22⏎$8⏎event_id⏎$36⏎"
                                 + ID
@@ -134,7 +134,7 @@ class PushFormatTest {
     void flatJsonEvent_goldenBytes() {
         PushFormat format = PushFormat.of(options(/* json= */ true, "sierra"));
 
-        assertThat(resp3(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp3(out -> format.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(">4⏎$6⏎sierra⏎$36⏎ID⏎:5⏎" + abbreviateId(JSON_BULK));
     }
 
@@ -143,11 +143,11 @@ class PushFormatTest {
         PushFormat format = PushFormat.of(options(/* json= */ true, "sierra"));
         String begin = ">4⏎$6⏎sierra⏎$36⏎ID⏎";
 
-        assertThat(resp3(out -> format.caughtUp(SUBSCRIPTION, STREAMS, out)))
+        assertThat(resp3(out -> format.writeCaughtUp(SUBSCRIPTION, STREAMS, out)))
                 .isEqualTo(begin + "$8⏎caughtup⏎*4⏎$1⏎a⏎:7⏎$2⏎é⏎:7⏎");
-        assertThat(resp3(out -> format.heartbeat(SUBSCRIPTION, PARTITIONS, out)))
+        assertThat(resp3(out -> format.writeHeartbeat(SUBSCRIPTION, PARTITIONS, out)))
                 .isEqualTo(begin + "$9⏎heartbeat⏎*4⏎:3⏎:4⏎:65535⏎:65536⏎");
-        assertThat(resp3(out -> format.error(SUBSCRIPTION, "gone", out)))
+        assertThat(resp3(out -> format.writeError(SUBSCRIPTION, "gone", out)))
                 .isEqualTo(begin + "$5⏎error⏎$4⏎gone⏎");
     }
 
@@ -156,11 +156,11 @@ class PushFormatTest {
         PushFormat format = PushFormat.ofChannel(utf8("sierra:stream:s-1?from=0"));
         String begin = "3⏎$7⏎message⏎$24⏎sierra:stream:s-1?from=0⏎";
 
-        assertThat(resp3(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp3(out -> format.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(abbreviateId(">" + begin + JSON_BULK));
-        assertThat(resp2(out -> format.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp2(out -> format.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(abbreviateId("*" + begin + JSON_BULK));
-        assertThat(resp2(out -> format.error(SUBSCRIPTION, "gone \"away\"", out)))
+        assertThat(resp2(out -> format.writeError(SUBSCRIPTION, "gone \"away\"", out)))
                 .isEqualTo(abbreviateId("*" + begin + ERROR_BULK));
     }
 
@@ -172,17 +172,17 @@ class PushFormatTest {
                 PushFormat.ofPattern(utf8("sierra:p*"), ChannelNameWriter.ofPartitions());
         PushFormat all = PushFormat.ofPattern(utf8("*"), ChannelNameWriter.ofEverything());
 
-        assertThat(resp3(out -> streams.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp3(out -> streams.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(
                         ">4⏎$8⏎pmessage⏎$16⏎sierra:stream:s*⏎$17⏎sierra:stream:s-1⏎"
                                 + abbreviateId(JSON_BULK));
-        assertThat(resp2(out -> partitions.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp2(out -> partitions.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(
                         "*4⏎$8⏎pmessage⏎$9⏎sierra:p*⏎$18⏎sierra:partition:7⏎"
                                 + abbreviateId(JSON_BULK));
-        assertThat(resp3(out -> all.event(SUBSCRIPTION, 5, EVENT, out)))
+        assertThat(resp3(out -> all.writeEvent(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(">4⏎$8⏎pmessage⏎$1⏎*⏎$10⏎sierra:all⏎" + abbreviateId(JSON_BULK));
-        assertThat(resp2(out -> streams.error(SUBSCRIPTION, "gone \"away\"", out)))
+        assertThat(resp2(out -> streams.writeError(SUBSCRIPTION, "gone \"away\"", out)))
                 .isEqualTo(
                         "*4⏎$8⏎pmessage⏎$16⏎sierra:stream:s*⏎$16⏎sierra:stream:s*⏎"
                                 + abbreviateId(ERROR_BULK));

@@ -43,7 +43,7 @@ class CommandRepliesTest {
     @ParameterizedTest
     @EnumSource
     void docs_useTheRespTypesThatRedisCliRequires(RespVersion version) {
-        RespReply docs = replyOf(writer -> replies.docs(List.of(), writer), version);
+        RespReply docs = replyOf(writer -> replies.writeDocs(List.of(), writer), version);
 
         assertThat(docs.map()).hasSize(table.all().size());
         assertCommands(docs, version);
@@ -52,7 +52,7 @@ class CommandRepliesTest {
     @Test
     void docs_forEappend_listItsOptions() {
         RespReply docs =
-                replyOf(writer -> replies.docs(List.of("EAppend"), writer), RespVersion.RESP3);
+                replyOf(writer -> replies.writeDocs(List.of("EAppend"), writer), RespVersion.RESP3);
         RespReply append = Objects.requireNonNull(docs.map().get("eappend"));
         RespReply arguments = Objects.requireNonNull(append.map().get("arguments"));
 
@@ -73,7 +73,8 @@ class CommandRepliesTest {
     @ParameterizedTest
     @CsvSource({"eappend, 0.1.0", "client|kill, 0.1.0", "etrim, 0.2.0", "xgroup|create, 0.2.0"})
     void docs_nameTheReleaseThatAddedTheCommand(String name, String release) {
-        RespReply docs = replyOf(writer -> replies.docs(List.of(name), writer), RespVersion.RESP3);
+        RespReply docs =
+                replyOf(writer -> replies.writeDocs(List.of(name), writer), RespVersion.RESP3);
 
         assertThat(docs.elements().getLast().map())
                 .containsEntry("since", new RespReply('$', release, List.of()));
@@ -81,23 +82,31 @@ class CommandRepliesTest {
 
     @Test
     void newCommands_declareTheReleaseThatAddedThem() {
-        assertThat(table.all().stream().filter(command -> table.since(command).equals("0.1.0")))
+        assertThat(
+                        table.all().stream()
+                                .filter(command -> table.sinceVersion(command).equals("0.1.0")))
                 .as("commands of 0.1.0; a new command needs \"since\" in commands.json")
                 .hasSize(62);
     }
 
     @Test
     void docs_ofUnknownCommand_areEmpty() {
-        assertThat(replyOf(writer -> replies.docs(List.of("nosuch"), writer), RespVersion.RESP2))
+        assertThat(
+                        replyOf(
+                                writer -> replies.writeDocs(List.of("nosuch"), writer),
+                                RespVersion.RESP2))
                 .isEqualTo(new RespReply('*', "", List.of()));
-        assertThat(replyOf(writer -> replies.docs(List.of("nosuch"), writer), RespVersion.RESP3))
+        assertThat(
+                        replyOf(
+                                writer -> replies.writeDocs(List.of("nosuch"), writer),
+                                RespVersion.RESP3))
                 .isEqualTo(new RespReply('%', "", List.of()));
     }
 
     @ParameterizedTest
     @EnumSource
     void commandInfo_hasTenElementsOfTheExpectedTypes(RespVersion version) {
-        RespReply commands = replyOf(replies::commands, version);
+        RespReply commands = replyOf(replies::writeAllCommands, version);
 
         assertThat(commands.elements()).hasSize(table.all().size());
         commands.elements().forEach(command -> assertInfo(command, version));
@@ -107,7 +116,7 @@ class CommandRepliesTest {
     void info_describesASubcommandAndReturnsNullForAnUnknownCommand() {
         RespReply info =
                 replyOf(
-                        writer -> replies.info(List.of("CLIENT|ID", "nosuch"), writer),
+                        writer -> replies.writeInfo(List.of("CLIENT|ID", "nosuch"), writer),
                         RespVersion.RESP3);
 
         assertInfo(info.elements().getFirst(), RespVersion.RESP3);
@@ -117,9 +126,9 @@ class CommandRepliesTest {
 
     @Test
     void countAndList_agreeWithTheTable() {
-        RespReply list = replyOf(replies::list, RespVersion.RESP3);
+        RespReply list = replyOf(replies::writeList, RespVersion.RESP3);
 
-        assertThat(replyOf(replies::count, RespVersion.RESP3))
+        assertThat(replyOf(replies::writeCount, RespVersion.RESP3))
                 .isEqualTo(new RespReply(':', Integer.toString(table.all().size()), List.of()));
         assertThat(list.elements())
                 .map(RespReply::text)
@@ -128,10 +137,10 @@ class CommandRepliesTest {
 
     @Test
     void find_ignoresCaseAndResolvesSubcommands() {
-        assertThat(Objects.requireNonNull(table.find("eChO")).acceptsCount(2)).isTrue();
-        assertThat(Objects.requireNonNull(table.find("echo")).acceptsCount(3)).isFalse();
-        assertThat(Objects.requireNonNull(table.find("eappend")).acceptsCount(9)).isTrue();
-        assertThat(Objects.requireNonNull(table.find("eappend")).acceptsCount(2)).isFalse();
+        assertThat(Objects.requireNonNull(table.find("eChO")).hasValidArity(2)).isTrue();
+        assertThat(Objects.requireNonNull(table.find("echo")).hasValidArity(3)).isFalse();
+        assertThat(Objects.requireNonNull(table.find("eappend")).hasValidArity(9)).isTrue();
+        assertThat(Objects.requireNonNull(table.find("eappend")).hasValidArity(2)).isFalse();
         assertThat(table.find("client|id")).isNotNull();
         assertThat(table.find("client|nosuch")).isNull();
         assertThat(table.find("nosuch|id")).isNull();

@@ -32,7 +32,7 @@ class ChannelPatternTest {
         ChannelPattern.Partitions partitions =
                 (ChannelPattern.Partitions) parse("sierra:partition:1*?window=3");
 
-        assertThat(partitions.command(12))
+        assertThat(partitions.toSubscribeCommand(12))
                 .contains(
                         new SubscribePartitions(
                                 new PartitionSet.Some(
@@ -44,7 +44,7 @@ class ChannelPatternTest {
                                 new Start.Latest(),
                                 3,
                                 ChannelOptions.JSON));
-        assertThat(partitions.command(1)).isEmpty();
+        assertThat(partitions.toSubscribeCommand(1)).isEmpty();
     }
 
     @ParameterizedTest
@@ -86,8 +86,8 @@ class ChannelPatternTest {
     void invalidPatterns_areRejected(String pattern, String problem) {
         ChannelPattern parsed = parse(pattern);
 
-        assertThat(parsed).isInstanceOf(ChannelPattern.Refused.class);
-        assertThat(((ChannelPattern.Refused) parsed).failure())
+        assertThat(parsed).isInstanceOf(ChannelPattern.Rejected.class);
+        assertThat(((ChannelPattern.Rejected) parsed).failure())
                 .isEqualTo(new Failure.InvalidArgument("channel '" + pattern + "': " + problem));
     }
 

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.subscriptions;
 
-import static io.sierra.server.commands.Requests.refusal;
+import static io.sierra.server.commands.Requests.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.command.Command.PartitionSelector;
@@ -136,7 +136,7 @@ class PollArgumentsTest {
                 "EPREAD PARTITIONS 1 x | unexpected string: expected sequence or $, but got 'x'"
             })
     void invalidArguments_areRejected(String line, String problem) {
-        assertThat(refusal(line)).isEqualTo(problem);
+        assertThat(rejection(line)).isEqualTo(problem);
     }
 
     private static Poll command(String line) {

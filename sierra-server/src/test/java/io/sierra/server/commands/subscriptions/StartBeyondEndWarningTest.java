@@ -67,15 +67,15 @@ final class StartBeyondEndWarningTest {
 
     @Test
     void laggingReplica_warnsOnlyIfTheLeaderConfirms() {
-        node.follow((receiver, _) -> receiver.found(5, null));
+        node.follow((receiver, _) -> receiver.onResult(5, null));
         poll(5);
         nowSeconds++;
-        node.follow((receiver, id) -> receiver.found(0, new Failure.NoLeader(id)));
+        node.follow((receiver, id) -> receiver.onResult(0, new Failure.NoLeader(id)));
         poll(5);
         assertThat(warnings).isEmpty();
 
         nowSeconds++;
-        node.follow((receiver, _) -> receiver.found(4, null));
+        node.follow((receiver, _) -> receiver.onResult(4, null));
         poll(5);
         assertThat(warnings).hasSize(1);
     }

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.subscriptions;
 
-import static io.sierra.server.commands.Requests.refusal;
+import static io.sierra.server.commands.Requests.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.command.Command.PartitionSelector;
@@ -94,7 +94,7 @@ class SubscribeArgumentsTest {
         "a PARTITIONKEY 550e8400-e29b-41d4-a716-446655440000, PARTITION_KEY"
     })
     void misspeltOption_isRejectedWithAHint(String arguments, String intended) {
-        assertThat(refusal("ESUB " + arguments))
+        assertThat(rejection("ESUB " + arguments))
                 .startsWith("did you mean " + intended + " instead of '");
         assertThat(command("ESUB " + arguments.substring(2))).isInstanceOf(SubscribeStreams.class);
     }
@@ -115,7 +115,7 @@ class SubscribeArgumentsTest {
                 new CommandParserOptions(
                         /* strictVersioning= */ false, Set.of(word), Requests.DEFAULT.keyRule());
 
-        assertThat(refusal("ESUB a " + arguments)).startsWith(problem);
+        assertThat(rejection("ESUB a " + arguments)).startsWith(problem);
         assertThat(command("ESUB " + arguments)).isInstanceOf(SubscribeStreams.class);
         assertThat(Requests.parse(Requests.words("ESUB a " + arguments, exempting)).streams())
                 .contains(StreamId.of(word));
@@ -133,18 +133,18 @@ class SubscribeArgumentsTest {
                 "ERETAIN CLOCK"
             })
     void timeInAnotherUnit_isRejected(String line) {
-        assertThat(refusal(line + " 1700000000"))
+        assertThat(rejection(line + " 1700000000"))
                 .contains("looks like seconds")
                 .endsWith("write 2023-11-14T22:13:20Z");
-        assertThat(refusal(line + " 1700000000000000"))
+        assertThat(rejection(line + " 1700000000000000"))
                 .contains("looks like microseconds")
                 .endsWith("write 2023-11-14T22:13:20Z");
-        assertThat(refusal(line + " 28582988")).contains("gives no year from 1980 to 2299");
+        assertThat(rejection(line + " 28582988")).contains("gives no year from 1980 to 2299");
     }
 
     @Test
     void mistypedStreamIdInAMap_isRejected() {
-        assertThat(refusal("ESUB user-1 user-2 FROM MAP user-1=10 usr-2=20"))
+        assertThat(rejection("ESUB user-1 user-2 FROM MAP user-1=10 usr-2=20"))
                 .startsWith(
                         "FROM MAP lists 'usr-2', which is not subscribed, but not the subscribed"
                                 + " stream 'user-2'");
@@ -186,7 +186,7 @@ class SubscribeArgumentsTest {
     @ValueSource(
             strings = {"", "**", "*,1", "1,", ",", "-1", "1-", "5-3", "1-65536", "1-2-3", "1-2,5"})
     void malformedPartitionSelector_isRejected(String selector) {
-        assertThat(refusal("EPSUB " + selector))
+        assertThat(rejection("EPSUB " + selector))
                 .isEqualTo(
                         "unexpected string: expected "
                                 + PartitionSetParser.FORM
@@ -270,7 +270,7 @@ class SubscribeArgumentsTest {
                         + " value, but got '70000=5'"
             })
     void invalidArguments_areRejected(String line, String problem) {
-        assertThat(refusal(line)).isEqualTo(problem);
+        assertThat(rejection(line)).isEqualTo(problem);
     }
 
     @Test
@@ -336,22 +336,22 @@ class SubscribeArgumentsTest {
     void malformedOptions_areRejected(String options, String problem) {
         String words = options == null ? "" : " " + options;
 
-        assertThat(refusal("ESUB s WITH" + words)).isEqualTo(problem);
-        assertThat(refusal("EPSUB * FROM 0 WINDOW 3 WITH" + words)).isEqualTo(problem);
+        assertThat(rejection("ESUB s WITH" + words)).isEqualTo(problem);
+        assertThat(rejection("EPSUB * FROM 0 WINDOW 3 WITH" + words)).isEqualTo(problem);
     }
 
     @Test
     void optionLengthLimits_areEnforced() {
         assertThat(command("ESUB s WITH STREAMPREFIX " + "x".repeat(255))).isNotNull();
-        assertThat(refusal("ESUB s WITH STREAMPREFIX " + "x".repeat(256)))
+        assertThat(rejection("ESUB s WITH STREAMPREFIX " + "x".repeat(256)))
                 .isEqualTo("stream prefix must be 1 to 255 bytes in length, but got 256");
-        assertThat(refusal("ESUB s WITH STREAMPREFIX "))
+        assertThat(rejection("ESUB s WITH STREAMPREFIX "))
                 .isEqualTo("stream prefix must be 1 to 255 bytes in length, but got 0");
         assertThat(command("ESUB s WITH NAMES 1 ")).isNotNull();
         assertThat(command("ESUB s WITH NAMES 1000" + " e".repeat(1000))).isNotNull();
         assertThat(command("ESUB s WITH PUSH " + "x".repeat(32))).isNotNull();
-        assertThat(refusal("ESUB s WITH PUSH " + "x".repeat(33))).startsWith("push kind must be");
-        assertThat(refusal("ESUB s WITH PUSH ")).startsWith("push kind must be");
+        assertThat(rejection("ESUB s WITH PUSH " + "x".repeat(33))).startsWith("push kind must be");
+        assertThat(rejection("ESUB s WITH PUSH ")).startsWith("push kind must be");
     }
 
     @ParameterizedTest
@@ -377,7 +377,7 @@ class SubscribeArgumentsTest {
                 "smigrated"
             })
     void pushKindsReservedByLibraries_areRejected(String kind) {
-        assertThat(refusal("ESUB s WITH PUSH " + kind))
+        assertThat(rejection("ESUB s WITH PUSH " + kind))
                 .isEqualTo(
                         "push kind '"
                                 + kind
@@ -389,14 +389,14 @@ class SubscribeArgumentsTest {
         assertThat(Requests.parse("eack " + KEY + " 5")).isInstanceOf(Request.Now.class);
         assertThat(Requests.parse("EACK " + KEY + " " + TOO_LARGE)).isInstanceOf(Request.Now.class);
         assertThat(Requests.parse("eunsub " + KEY)).isInstanceOf(Request.Now.class);
-        assertThat(refusal("EUNSUB"))
+        assertThat(rejection("EUNSUB"))
                 .isEqualTo("unexpected end of input: expected subscription id");
-        assertThat(refusal("EUNSUB x"))
+        assertThat(rejection("EUNSUB x"))
                 .isEqualTo(
                         "invalid subscription id: expected a UUID"
                                 + Requests.ABOUT_UUIDS
                                 + ", but got 'x'");
-        assertThat(refusal("EUNSUB " + KEY + " 1"))
+        assertThat(rejection("EUNSUB " + KEY + " 1"))
                 .isEqualTo("unexpected string: expected end of input, but got '1'");
     }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class SnapshotFileInfoTest {
+final class CloneFileInfoTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -22,23 +22,20 @@ final class SnapshotFileInfoTest {
                 "healing.json"
             })
     void nameOutsideTheLayout_isRejected(String name) {
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> new SnapshotFileInfo(name, 1, 1, false));
+        assertThatIllegalArgumentException().isThrownBy(() -> new CloneFileInfo(name, 1, 1, false));
     }
 
     @Test
     void negativeLength_isRejected() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new SnapshotFileInfo("erased.json", 1, -1, false));
+                .isThrownBy(() -> new CloneFileInfo("erased.json", 1, -1, false));
     }
 
     @Test
     void onlyTheDataFile_isASegment() {
-        assertThat(
-                        new SnapshotFileInfo("segments/0000000007/data.evts", 1, 1, false)
-                                .segmentNumber())
+        assertThat(new CloneFileInfo("segments/0000000007/data.evts", 1, 1, false).segmentNumber())
                 .isEqualTo(7);
-        assertThat(new SnapshotFileInfo("segments/0000000007/index.eidx", 1, 1, false).isSegment())
+        assertThat(new CloneFileInfo("segments/0000000007/index.eidx", 1, 1, false).isSegment())
                 .isFalse();
     }
 }

@@ -43,8 +43,7 @@ import java.util.function.IntToLongFunction;
  * @param isOfOneInstant false if the ends kept changing until the timeout, so that each is from a
  *     different instant
  */
-record BackupSnapshotPosition(
-        List<CutSegment> segments, List<PartitionEnd> partitions, boolean isOfOneInstant) {
+record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boolean isOfOneInstant) {
 
     private static final int IDENTITY_DIGITS = 32;
 
@@ -61,8 +60,7 @@ record BackupSnapshotPosition(
     record CutSegment(SegmentFile file, LogEnd logEnd, String identity, boolean isLast) {
         /** Creates an instance for the file generation that {@code store} reads. */
         static CutSegment of(StoreFiles store, SegmentFile file, LogEnd end, boolean isLast) {
-            String identity =
-                    BackupSnapshotPosition.identity(file.id(), rewriteMarker(store, file), end);
+            String identity = BackupCut.identity(file.id(), rewriteMarker(store, file), end);
             return new CutSegment(file, end, identity, isLast);
         }
 
@@ -80,14 +78,14 @@ record BackupSnapshotPosition(
         }
 
         /** Returns the corruption found while locating the end, if the segment had to be read. */
-        List<CorruptRange> damages() {
-            return logEnd.damages();
+        List<CorruptRange> corruptions() {
+            return logEnd.corruptions();
         }
     }
 
-    static BackupSnapshotPosition of(StoreFiles store) throws IOException {
+    static BackupCut of(StoreFiles store) throws IOException {
         Map<Integer, LogEndTracker> tails = new TreeMap<>();
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             for (SegmentFile file : store.segments(bucketId)) {
                 if (file.kind() == Kind.OPEN) {
                     tails.put(bucketId, LogEndTracker.of(store, file));
@@ -109,27 +107,30 @@ record BackupSnapshotPosition(
         while (!isOfOneInstant && System.nanoTime() - start < DOUBLE_COLLECT_TIMEOUT_NANOS) {
             isOfOneInstant = true;
             for (LogEndTracker tail : tails) {
-                isOfOneInstant &= !tail.follow();
+                isOfOneInstant &= !tail.poll();
             }
         }
         return isOfOneInstant;
     }
 
-    private static BackupSnapshotPosition cutAt(
+    private static BackupCut cutAt(
             Map<Integer, LogEndTracker> tails, StoreFiles store, boolean isOfOneInstant)
             throws IOException {
         List<CutSegment> segments = new ArrayList<>();
         List<PartitionEnd> partitions = new ArrayList<>();
-        for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
+        for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             LogEndTracker tail = tails.get(bucketId);
             LogEnd last = LogEnd.of(0, List.of());
             List<SegmentFile> files =
                     store.segments(bucketId).stream()
-                            .takeWhile(file -> tail == null || !tail.isBefore(file.id()))
+                            .takeWhile(file -> tail == null || !tail.endsBeforeSegment(file.id()))
                             .filter(file -> file.kind() != Kind.NOT_BEGUN)
                             .toList();
             for (SegmentFile file : files) {
-                last = tail != null && tail.isIn(file.id()) ? tail.end() : endOf(store, file, last);
+                last =
+                        tail != null && tail.endsInSegment(file.id())
+                                ? tail.end()
+                                : endOf(store, file, last);
                 segments.add(CutSegment.of(store, file, last, file.equals(files.getLast())));
             }
             last.positions().stream()
@@ -138,8 +139,7 @@ record BackupSnapshotPosition(
                     .forEach(partitions::add);
         }
         partitions.sort(Comparator.comparingInt(PartitionEnd::partitionId));
-        return new BackupSnapshotPosition(
-                List.copyOf(segments), List.copyOf(partitions), isOfOneInstant);
+        return new BackupCut(List.copyOf(segments), List.copyOf(partitions), isOfOneInstant);
     }
 
     /** Finds the entries of a cluster node's snapshot that are not known to be committed. */
@@ -151,7 +151,7 @@ record BackupSnapshotPosition(
                 SegmentId id = segment.id();
                 tails.addAll(
                         UncommittedTail.findIn(
-                                FrameWalk.upTo(store.lookInto(id), segment.end()),
+                                FrameWalk.upTo(store.openFrameFinder(id), segment.end()),
                                 store.partitionIds(id.bucketId()),
                                 knownEnds));
             }
@@ -197,7 +197,7 @@ record BackupSnapshotPosition(
             }
         }
         return file.hasFrames()
-                ? LogEnd.scan(store.walk(file, _ -> {}))
+                ? LogEnd.scan(store.walkFrames(file, _ -> {}))
                 : LogEnd.of(0, previous.positions());
     }
 
@@ -208,7 +208,7 @@ record BackupSnapshotPosition(
     static long rewriteMarker(StoreFiles store, SegmentFile file) {
         try {
             return store.header(file.id()).lossAcceptedNanos()
-                    + ERASURE_FACTOR * store.erasedNanos(file.id());
+                    + ERASURE_FACTOR * store.lastCompactionNanos(file.id());
         } catch (IOException _) { // the copy step will report the error
             return 0;
         }
@@ -233,10 +233,10 @@ record BackupSnapshotPosition(
                     sha.add(position.partitionId());
                     sha.add(position.lastLogIndex());
                     sha.add(position.digest());
-                    if (position.damaged()) {
+                    if (position.corrupted()) {
                         sha.add(1); // a repair rewrites the checkpoints
                     }
                 });
-        return sha.hex().substring(0, IDENTITY_DIGITS);
+        return sha.hexDigest().substring(0, IDENTITY_DIGITS);
     }
 }

@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  * (rule N2 in docs/internals/replication.md). The bucket keeps writing, so the lister reads the
  * directories until two readings agree. Not thread-safe.
  */
-public final class BucketSnapshotLister {
+public final class BucketFileLister {
     private static final int MAX_ATTEMPTS = 10;
 
     private final StoreEngine store;
     private final Bucket bucket;
     private final BucketFileTree tree;
 
-    public BucketSnapshotLister(StoreEngine store, Device device, int bucketId) {
+    public BucketFileLister(StoreEngine store, Device device, int bucketId) {
         this.store = store;
         this.bucket = store.buckets().get(bucketId);
         this.tree = new BucketFileTree(device, bucketId);
@@ -42,10 +42,10 @@ public final class BucketSnapshotLister {
      * @param id a random number, which also serves as the version of the open segment
      * @throws IOException if the bucket cannot be copied now
      */
-    public BucketFileSnapshot list(long id) throws IOException {
+    public BucketFileView list(long id) throws IOException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             try {
-                BucketFileSnapshot image = tryToList(id);
+                BucketFileView image = tryToList(id);
                 if (image != null) {
                     return image;
                 }
@@ -57,15 +57,15 @@ public final class BucketSnapshotLister {
                 "the files of bucket %d change too quickly".formatted(bucket.bucketId()));
     }
 
-    private @Nullable BucketFileSnapshot tryToList(long id) throws IOException {
+    private @Nullable BucketFileView tryToList(long id) throws IOException {
         HealableBucket open = requireSteady();
         int last = open.openSegment().number();
         Map<String, Long> versions = versions(last, id);
         // The end of the open segment is read after the other files have been listed. In the other
         // order, a listed file could refer to a frame beyond the end that the receiver copies.
         OpenSegment end = open.openSegment();
-        List<SnapshotFileInfo> files = describe(versions, end);
-        BucketFileSnapshot image = new BucketFileSnapshot(id, open, files, store.healer());
+        List<CloneFileInfo> files = describe(versions, end);
+        BucketFileView image = new BucketFileView(id, open, files, store.healer());
         boolean isValid = false;
         try {
             image.pinOpenSegment();
@@ -92,11 +92,11 @@ public final class BucketSnapshotLister {
         if (open == null || open.store().failure() != null) {
             throw unavailable("is loading or has failed");
         }
-        if (bucket.removal() != null) {
+        if (bucket.activePartitionRemoval() != null) {
             throw unavailable("is removing partitions");
         }
-        if (bucket.partitionIds().stream().anyMatch(id -> bucket.damageOf(id) != null)
-                || StoreHealer.hasUnfinishedSegments(open)) {
+        if (bucket.partitionIds().stream().anyMatch(id -> bucket.corruptionOf(id) != null)
+                || StoreHealer.hasSegmentsToHeal(open)) {
             throw unavailable("is being healed");
         }
         return open;
@@ -105,24 +105,24 @@ public final class BucketSnapshotLister {
     private Map<String, Long> versions(int openSegment, long id) throws IOException {
         Map<String, Long> versions = new LinkedHashMap<>();
         for (String name : tree.files()) {
-            boolean isOpen = SegmentId.numberInText(name) == openSegment;
-            versions.put(name, isOpen ? id : tree.device().versionOf(tree.pathOf(name)));
+            boolean isOpen = SegmentId.findSegmentNumberIn(name) == openSegment;
+            versions.put(name, isOpen ? id : tree.device().modificationStampOf(tree.pathOf(name)));
         }
         return versions;
     }
 
     /** Orders the files for copying: those that change least come first. */
-    private List<SnapshotFileInfo> describe(Map<String, Long> versions, OpenSegment end)
+    private List<CloneFileInfo> describe(Map<String, Long> versions, OpenSegment end)
             throws IOException {
-        List<SnapshotFileInfo> files = new ArrayList<>();
+        List<CloneFileInfo> files = new ArrayList<>();
         for (Map.Entry<String, Long> entry : versions.entrySet()) {
             String name = entry.getKey();
-            boolean isOpen = SegmentId.numberInText(name) == end.number();
+            boolean isOpen = SegmentId.findSegmentNumberIn(name) == end.number();
             long length = isOpen ? end.dataEnd() : storedLengthOf(name);
-            files.add(new SnapshotFileInfo(name, entry.getValue(), length, isOpen));
+            files.add(new CloneFileInfo(name, entry.getValue(), length, isOpen));
         }
         files.sort(
-                Comparator.comparing(SnapshotFileInfo::isOpenSegment)
+                Comparator.comparing(CloneFileInfo::isOpenSegment)
                         .thenComparing(file -> !file.isSegment()));
         return files;
     }
@@ -131,19 +131,19 @@ public final class BucketSnapshotLister {
     private long storedLengthOf(String name) throws IOException {
         String path = tree.pathOf(name);
         long coldBytes =
-                tree.device().linkTarget(path).map(BucketArchiver::lengthBytesIn).orElse(0L);
+                tree.device().linkTarget(path).map(BucketArchiver::parseLengthBytes).orElse(0L);
         return coldBytes > 0 ? coldBytes : tree.device().storedLengthOf(path);
     }
 
     /** Returns false while the next segment is being created. Throws if a segment is missing. */
-    private boolean endsWithSegment(List<SnapshotFileInfo> files, int last) throws IOException {
+    private boolean endsWithSegment(List<CloneFileInfo> files, int last) throws IOException {
         BitSet present = new BitSet();
         files.stream()
                 .filter(file -> file.isSegment() && file.lengthBytes() > 0)
                 .forEach(file -> present.set(file.segmentNumber()));
         int missing = present.nextClearBit(0);
         if (missing <= last) {
-            store.healer().suspect(bucket.bucketId(), missing);
+            store.healer().scheduleCheck(bucket.bucketId(), missing);
             throw unavailable("lacks segment " + missing);
         }
         return files.stream().allMatch(file -> file.segmentNumber() <= last);

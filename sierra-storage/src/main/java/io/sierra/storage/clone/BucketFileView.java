@@ -23,16 +23,16 @@ import org.slf4j.LoggerFactory;
  * transfer. A file that the bucket has since replaced or deleted is readable only if it was
  * <i>pinned</i>, which means kept open. Not thread-safe.
  */
-public final class BucketFileSnapshot implements AutoCloseable {
+public final class BucketFileView implements AutoCloseable {
     /** Bounds the file descriptors of one image. */
     public static final int MAX_PINNED_FILES = 256;
 
-    private static final Logger LOG = LoggerFactory.getLogger(BucketFileSnapshot.class);
+    private static final Logger LOG = LoggerFactory.getLogger(BucketFileView.class);
 
     private final long id;
     private final HealableBucket bucket;
     private final Device device;
-    private final List<SnapshotFileInfo> files;
+    private final List<CloneFileInfo> files;
     private final StoreHealer healer;
 
     /** The open files, by position in {@link #files}. */
@@ -41,8 +41,7 @@ public final class BucketFileSnapshot implements AutoCloseable {
     /** A file, and a window over its stored bytes, which takes memory only once it is read. */
     private record OpenFile(DeviceFile file, FileWindow window) {}
 
-    BucketFileSnapshot(
-            long id, HealableBucket bucket, List<SnapshotFileInfo> files, StoreHealer healer) {
+    BucketFileView(long id, HealableBucket bucket, List<CloneFileInfo> files, StoreHealer healer) {
         this.id = id;
         this.bucket = bucket;
         this.device = bucket.device();
@@ -55,7 +54,7 @@ public final class BucketFileSnapshot implements AutoCloseable {
     }
 
     /** Returns the files in the order in which they must be read. The open segment is last. */
-    public List<SnapshotFileInfo> files() {
+    public List<CloneFileInfo> files() {
         return files;
     }
 
@@ -68,7 +67,7 @@ public final class BucketFileSnapshot implements AutoCloseable {
     /** Bypasses the page cache, which holds the data of the donor's own clients. */
     private OpenFile openUncached(int position) throws IOException {
         DeviceFile file = device.openUncachedForReading(pathOf(position));
-        return new OpenFile(file, new FileWindow(file.stored()));
+        return new OpenFile(file, new FileWindow(file.physicalFile()));
     }
 
     /**
@@ -104,7 +103,8 @@ public final class BucketFileSnapshot implements AutoCloseable {
     public @Nullable ByteBuffer read(int position, long fileOffset, int lengthBytes)
             throws IOException {
         release(pinned.headMap(position));
-        if (position < files.size() - 1 && !bucket.hasSpace(bucket.files().segmentSizeBytes())) {
+        if (position < files.size() - 1
+                && !bucket.hasDiskSpace(bucket.files().segmentSizeBytes())) {
             release(pinned.subMap(position + 1, files.size() - 1)); // appends need the space
         }
         try {
@@ -121,14 +121,16 @@ public final class BucketFileSnapshot implements AutoCloseable {
     private static ByteBuffer read(OpenFile open, long fileOffset, int lengthBytes)
             throws IOException {
         FileWindow window = open.window;
-        if (!window.cover(fileOffset, lengthBytes)) {
+        if (!window.tryLoad(fileOffset, lengthBytes)) {
             throw new EOFException(open.file.name() + " is truncated");
         }
-        String problem = window.problemIn(fileOffset, fileOffset + lengthBytes);
+        String problem = window.readErrorIn(fileOffset, fileOffset + lengthBytes);
         if (problem != null) {
             throw new IOException(problem);
         }
-        return window.bytes().asSlice(fileOffset - window.start(), lengthBytes).asByteBuffer();
+        return window.bytes()
+                .asSlice(fileOffset - window.startOffset(), lengthBytes)
+                .asByteBuffer();
     }
 
     private @Nullable OpenFile open(int position) throws IOException {
@@ -148,30 +150,30 @@ public final class BucketFileSnapshot implements AutoCloseable {
 
     private boolean isCurrent(int position) throws IOException {
         try {
-            return device.versionOf(pathOf(position)) == files.get(position).version();
+            return device.modificationStampOf(pathOf(position)) == files.get(position).version();
         } catch (NoSuchFileException _) {
             return false;
         }
     }
 
     /** Returns the end of a segment's frames, which no rewrite of the segment changes. */
-    public long dataEndOf(SnapshotFileInfo segment) throws IOException {
+    public long dataEndOffsetOf(CloneFileInfo segment) throws IOException {
         return segment.isOpenSegment()
                 ? segment.lengthBytes()
                 : headerOf(segment.segmentNumber() + 1).previousDataEnd();
     }
 
     /** Returns true if a repair has accepted a loss in a segment. */
-    public boolean hasAcceptedLoss(SnapshotFileInfo segment) throws IOException {
-        return headerOf(segment.segmentNumber()).isOfAcceptedLoss();
+    public boolean hasAcceptedLoss(CloneFileInfo segment) throws IOException {
+        return headerOf(segment.segmentNumber()).hasAcceptedLoss();
     }
 
     private SegmentHeader headerOf(int number) throws IOException {
         SegmentHeader header = bucket.headerOf(number);
         if (header == null) {
-            healer.suspect(bucket.store().bucketId(), number);
+            healer.scheduleCheck(bucket.store().bucketId(), number);
             throw new IOException(
-                    "the header of %s is corrupt".formatted(bucket.segment(number).dataFile()));
+                    "the header of %s is corrupt".formatted(bucket.segmentId(number).dataFile()));
         }
         return header;
     }

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * it leads. Afterwards it verifies those leaderships with a quorum, because an isolated node cannot
  * know that it was deposed.
  */
-public final class SnapshotWritePause {
+public final class CutWritePause {
     private final long deadlineNanos;
     private final Consumer<List<Led>> onPaused;
     private final Runnable onVerified;
@@ -33,15 +33,14 @@ public final class SnapshotWritePause {
      * @param onPaused receives the partitions that this node leads, once all threads have paused
      * @param onVerified called once the leadership of all those partitions is verified
      */
-    public SnapshotWritePause(
-            long deadlineNanos, Consumer<List<Led>> onPaused, Runnable onVerified) {
+    public CutWritePause(long deadlineNanos, Consumer<List<Led>> onPaused, Runnable onVerified) {
         this.deadlineNanos = deadlineNanos;
         this.onPaused = onPaused;
         this.onVerified = onVerified;
     }
 
     /** Resumes the paused threads. Thread-safe. */
-    public void end() {
+    public void resumeWrites() {
         end.countDown();
     }
 

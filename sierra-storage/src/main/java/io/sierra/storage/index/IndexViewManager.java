@@ -10,24 +10,24 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the current {@link IndexSnapshot}. Readers acquire it without a lock. Updates are
+ * Publishes the current {@link IndexView}. Readers acquire it without a lock. Updates are
  * serialized, and hold the lock only while they copy a list.
  */
-final class IndexSnapshotManager {
+final class IndexViewManager {
     private static final Comparator<IndexTable> NEWEST_FIRST =
             Comparator.comparingLong(IndexTable::position).reversed();
 
     @Published
-    private volatile IndexSnapshot current =
-            new IndexSnapshot(List.of(), List.of(), RecentKeyBloomFilters.NONE);
+    private volatile IndexView current =
+            new IndexView(List.of(), List.of(), RecentKeyBloomFilters.NONE);
 
     @Published private volatile boolean closed;
 
     /** Returns the current snapshot, which the caller must release. Throws if closed. */
-    IndexSnapshot acquire() throws IOException {
-        PagePreloader.refresh();
+    IndexView acquire() throws IOException {
+        PagePreloader.invalidateResidencyCache();
         while (!closed) {
-            IndexSnapshot snapshot = current;
+            IndexView snapshot = current;
             if (snapshot.tryRetain()) return snapshot;
             Thread.onSpinWait();
         }
@@ -40,7 +40,7 @@ final class IndexSnapshotManager {
     }
 
     /** Returns the current snapshot without retaining it, so its files must not be read. */
-    IndexSnapshot peek() {
+    IndexView peek() {
         return current;
     }
 
@@ -94,7 +94,7 @@ final class IndexSnapshotManager {
     }
 
     IndexStatus status(long rebuilds, @Nullable String lastError, boolean areMergesLate) {
-        IndexSnapshot now = current;
+        IndexView now = current;
 
         int runs = (int) now.tables().stream().filter(t -> !t.isSingleSegment()).count();
         int parts = (int) now.tables().stream().filter(IndexTable::isPart).count();
@@ -137,8 +137,8 @@ final class IndexSnapshotManager {
             fresh.forEach(IndexTable::discard);
             return;
         }
-        IndexSnapshot previous = current;
-        current = new IndexSnapshot(open, tables, recent);
+        IndexView previous = current;
+        current = new IndexView(open, tables, recent);
         previous.release();
     }
 }

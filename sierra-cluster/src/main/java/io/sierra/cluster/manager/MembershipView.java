@@ -3,7 +3,7 @@ package io.sierra.cluster.manager;
 import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.membership.ReplicaPlacement;
 import io.sierra.cluster.partition.FencingReason;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.DuplicateNodeProcess;
 import java.util.List;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param missing nodes still needed to form the cluster
  * @param fence null unless this node must not serve
  */
-public record MembershipSnapshot(
+public record MembershipView(
         @Nullable UUID clusterId,
         int nodeCount,
         int replicationFactor,
@@ -41,15 +41,15 @@ public record MembershipSnapshot(
      * may lack earlier events until its configuration is committed, and the view may not show yet
      * that voters beyond the replication factor have been removed.
      */
-    public int guaranteedReplicas(ReplicaStateSnapshot view) {
-        boolean isCommitted = view.confirmedIndex() >= view.configurationIndex();
+    public int guaranteedReplicas(ReplicaStateView view) {
+        boolean isCommitted = view.committedIndex() >= view.configurationIndex();
         int voterCount = Math.min(view.voters().size() - (isCommitted ? 0 : 1), replicationFactor);
-        List<Integer> up = thatAreUp();
+        List<Integer> up = liveNodes();
         long upCount = view.voters().stream().filter(voter -> up.contains(voter.node())).count();
         return Math.clamp(upCount, 1, Math.max(0, voterCount) / 2 + 1);
     }
 
-    public List<Integer> thatAreUp() {
+    public List<Integer> liveNodes() {
         return members.stream()
                 .filter(ClusterStatus.Member::isUp)
                 .map(ClusterStatus.Member::index)

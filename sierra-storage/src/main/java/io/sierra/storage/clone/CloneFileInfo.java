@@ -6,13 +6,13 @@ import java.util.regex.Pattern;
 
 /**
  * The name, version and length of one file that a node offers to another node for cloning; see
- * {@link BucketFileSnapshot}.
+ * {@link BucketFileView}.
  *
  * @param name the path below the bucket's directory
  * @param version differs for any two contents that the donor has had under this name
  * @param lengthBytes the stored length; for the open segment, the end of its frames
  */
-public record SnapshotFileInfo(String name, long version, long lengthBytes, boolean isOpenSegment) {
+public record CloneFileInfo(String name, long version, long lengthBytes, boolean isOpenSegment) {
     private static final String INDEX = "(index\\.eidx|partition\\.pidx|stream\\.sidx)";
 
     /** Omits temporary files, deadline tables, and the records of cold storage and corruption. */
@@ -27,7 +27,7 @@ public record SnapshotFileInfo(String name, long version, long lengthBytes, bool
                             "erased\\.json"));
 
     /** Throws {@link IllegalArgumentException} unless an image may contain such a file. */
-    public SnapshotFileInfo {
+    public CloneFileInfo {
         if (!belongsToImage(name) || lengthBytes < 0) {
             throw new IllegalArgumentException(
                     "expected a file of a bucket, but got %s with %d bytes"
@@ -39,8 +39,8 @@ public record SnapshotFileInfo(String name, long version, long lengthBytes, bool
         return NAME.matcher(name).matches();
     }
 
-    public static long totalBytes(Collection<SnapshotFileInfo> files) {
-        return files.stream().mapToLong(SnapshotFileInfo::lengthBytes).sum();
+    public static long totalBytes(Collection<CloneFileInfo> files) {
+        return files.stream().mapToLong(CloneFileInfo::lengthBytes).sum();
     }
 
     public boolean isSegment() {
@@ -49,12 +49,14 @@ public record SnapshotFileInfo(String name, long version, long lengthBytes, bool
 
     /** Returns the number of the segment whose frames this file holds, or -1. */
     public int segmentNumber() {
-        return SegmentId.numberInText(name);
+        return SegmentId.findSegmentNumberIn(name);
     }
 
     /** Returns the number of the segment in whose directory this file is, or -1. */
     int directoryNumber() {
-        return name.startsWith("segments/") ? SegmentId.numberOf(name.split("/", -1)[1]) : -1;
+        return name.startsWith("segments/")
+                ? SegmentId.parseDirectoryName(name.split("/", -1)[1])
+                : -1;
     }
 
     /** Returns true for the files of merged indexes and of the catalog. */

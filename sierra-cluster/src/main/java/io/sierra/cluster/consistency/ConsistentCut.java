@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param isOfOneInstant whether this is a point-in-time snapshot: if an event is included, so is
  *     every event that was acknowledged before that event was sent
  */
-public record ConsistentSnapshot(
+public record ConsistentCut(
         UUID storeId,
         long segmentSizeBytes,
         Set<String> features,
@@ -30,7 +30,7 @@ public record ConsistentSnapshot(
     /** How long a single server looks for an instant at which no partition changes. */
     private static final long INSTANT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    public ConsistentSnapshot {
+    public ConsistentCut {
         features = Set.copyOf(features);
         ends = List.copyOf(ends);
     }
@@ -41,7 +41,7 @@ public record ConsistentSnapshot(
      *
      * @param features read last, because a feature is enabled before the first event that needs it
      */
-    public static ConsistentSnapshot ofSingleServer(
+    public static ConsistentCut ofSingleServer(
             StoreMetadata meta, Supplier<List<Long>> ends, Supplier<Set<String>> features) {
         long start = System.nanoTime();
         List<Long> last = ends.get();
@@ -51,7 +51,7 @@ public record ConsistentSnapshot(
             isOfOneInstant = next.equals(last);
             last = next;
         }
-        return new ConsistentSnapshot(
+        return new ConsistentCut(
                 meta.storeId(), meta.segmentSizeBytes(), features.get(), last, isOfOneInstant);
     }
 
@@ -60,7 +60,7 @@ public record ConsistentSnapshot(
      *
      * @throws IOException if no partition is available
      */
-    public ConsistentSnapshot withoutUnavailablePartitions(IntFunction<@Nullable Failure> failureOf)
+    public ConsistentCut withoutUnavailablePartitions(IntFunction<@Nullable Failure> failureOf)
             throws IOException {
         List<Long> available = new ArrayList<>(ends);
         for (int id = 0; id < available.size(); id++) {
@@ -72,7 +72,6 @@ public record ConsistentSnapshot(
         if (available.stream().allMatch(end -> end < 0)) {
             throw new IOException("no partition is available: check the server's log");
         }
-        return new ConsistentSnapshot(
-                storeId, segmentSizeBytes, features, available, isOfOneInstant);
+        return new ConsistentCut(storeId, segmentSizeBytes, features, available, isOfOneInstant);
     }
 }

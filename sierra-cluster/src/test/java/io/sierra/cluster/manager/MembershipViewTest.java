@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.status.ClusterStatus;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class MembershipSnapshotTest {
+final class MembershipViewTest {
     @ParameterizedTest
     @CsvSource({
         "1, 1, true,  5, 1",
@@ -50,8 +50,8 @@ final class MembershipSnapshotTest {
                                         /* refusal= */ "",
                                         /* lag= */ null))
                         .toList();
-        MembershipSnapshot nodes =
-                new MembershipSnapshot(
+        MembershipView nodes =
+                new MembershipView(
                         /* clusterId= */ null,
                         members.size(),
                         replicationFactor,
@@ -65,12 +65,12 @@ final class MembershipSnapshotTest {
                         /* isRoomAnywhere= */ true,
                         QuorumTracker.Members.NONE,
                         List.of());
-        ReplicaStateSnapshot view =
-                new ReplicaStateSnapshot(
+        ReplicaStateView view =
+                new ReplicaStateView(
                         /* leader= */ null,
                         /* term= */ 1,
                         /* configurationIndex= */ 7,
-                        /* confirmedIndex= */ isCommitted ? 7 : 6,
+                        /* committedIndex= */ isCommitted ? 7 : 6,
                         /* lastIndex= */ 9,
                         IntStream.range(0, voters).mapToObj(node -> new Member(node, 1)).toList(),
                         /* leaderChanges= */ 0,

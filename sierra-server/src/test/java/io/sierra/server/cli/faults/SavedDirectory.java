@@ -14,12 +14,12 @@ import java.util.stream.Stream;
  * A copy of a directory tree, which can be put back in place. Cold storage recognizes its owner by
  * the inode of {@code buckets}, so those directories are moved aside instead of being deleted.
  */
-final class DirectorySnapshot {
+final class SavedDirectory {
     private final Path live;
     private final Path copy;
     private final Path aside;
 
-    DirectorySnapshot(Path live, Path scratch) throws IOException {
+    SavedDirectory(Path live, Path scratch) throws IOException {
         this.live = live;
         this.copy = scratch.resolve("snapshot");
         this.aside = Files.createDirectories(scratch.resolve("aside"));

@@ -4,13 +4,12 @@ import io.sierra.storage.concurrent.RefCounted;
 import java.util.List;
 
 /**
- * An immutable, reference-counted view of a bucket's indexes, managed by {@link
- * IndexSnapshotManager}.
+ * An immutable, reference-counted view of a bucket's indexes, managed by {@link IndexViewManager}.
  *
  * <p>Each reader holds a reference, and the current snapshot has one more. The last release also
  * releases the tables, so no table is unmapped while it is being read.
  */
-final class IndexSnapshot extends RefCounted {
+final class IndexView extends RefCounted {
     /** Below this many covered tables, probing each table is faster than the shared filter. */
     private static final int MIN_RECENT_TABLES = 3;
 
@@ -29,7 +28,7 @@ final class IndexSnapshot extends RefCounted {
     private final long newestIdTime;
 
     /** Creates a snapshot from in-memory indexes and older tables, both newest first. */
-    IndexSnapshot(List<OpenIndex> open, List<IndexTable> tables, RecentKeyBloomFilters recent) {
+    IndexView(List<OpenIndex> open, List<IndexTable> tables, RecentKeyBloomFilters recent) {
         super(1);
         this.open = List.copyOf(open);
         this.tables = List.copyOf(tables);

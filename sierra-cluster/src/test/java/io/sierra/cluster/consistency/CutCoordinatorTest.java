@@ -3,7 +3,7 @@ package io.sierra.cluster.consistency;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.TestCluster;
-import io.sierra.cluster.replica.SnapshotWritePause;
+import io.sierra.cluster.replica.CutWritePause;
 import io.sierra.cluster.transport.MessageKinds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,15 +13,15 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests the coordinator on node 0 of three; the test simulates the other two nodes. */
-final class SnapshotCoordinatorTest {
+final class CutCoordinatorTest {
     private static final long NUMBER = 7;
 
-    private final List<SnapshotWritePause> pauses = new ArrayList<>();
+    private final List<CutWritePause> pauses = new ArrayList<>();
     private final List<Sent> sent = new ArrayList<>();
     private List<Integer> nodes = List.of(1, 2);
     private boolean isRejecting;
-    private final SnapshotCoordinator coordinator =
-            new SnapshotCoordinator(
+    private final CutCoordinator coordinator =
+            new CutCoordinator(
                     0,
                     2,
                     pauses::add,
@@ -39,7 +39,7 @@ final class SnapshotCoordinatorTest {
         if (node == 1 && kind == MessageKinds.PAUSE) {
             if (isRejecting) {
                 isRejecting = false;
-                deliver(1, MessageKinds.REFUSED, number);
+                deliver(1, MessageKinds.REJECTED, number);
             } else {
                 ByteBuffer paused = ByteBuffer.allocate(33).put(MessageKinds.PAUSED);
                 paused.putLong(number).putInt(0).putLong(5).putInt(1).putLong(8);
@@ -56,20 +56,20 @@ final class SnapshotCoordinatorTest {
 
     @Test
     void unresponsiveNonLeader_isSkippedOnRetry() throws IOException {
-        assertThat(coordinator.find(false))
-                .isEqualTo(new SnapshotCoordinator.PartitionEnds(List.of(5L, 8L), true));
+        assertThat(coordinator.takeCut(false))
+                .isEqualTo(new CutCoordinator.PartitionEnds(List.of(5L, 8L), true));
         assertThat(sent).containsOnlyOnce(new Sent(2, MessageKinds.PAUSE));
     }
 
     @Test
-    void unresponsiveNode_isSkippedByLaterSnapshots_untilAnAttemptFails() throws IOException {
-        assertThat(coordinator.find(false).areOfOneInstant()).isTrue();
-        assertThat(coordinator.find(false).areOfOneInstant()).isTrue();
+    void unresponsiveNode_isSkippedByLaterCuts_untilAnAttemptFails() throws IOException {
+        assertThat(coordinator.takeCut(false).areOfOneInstant()).isTrue();
+        assertThat(coordinator.takeCut(false).areOfOneInstant()).isTrue();
         assertThat(sent).containsOnlyOnce(new Sent(2, MessageKinds.PAUSE));
 
         sent.clear();
         isRejecting = true;
-        assertThat(coordinator.find(false).areOfOneInstant()).isTrue();
+        assertThat(coordinator.takeCut(false).areOfOneInstant()).isTrue();
         assertThat(sent).contains(new Sent(2, MessageKinds.PAUSE));
     }
 
@@ -77,8 +77,8 @@ final class SnapshotCoordinatorTest {
     void nodeThatRejectsThePause_isRetried() throws IOException {
         nodes = List.of(1);
         isRejecting = true;
-        assertThat(coordinator.find(false))
-                .isEqualTo(new SnapshotCoordinator.PartitionEnds(List.of(5L, 8L), true));
+        assertThat(coordinator.takeCut(false))
+                .isEqualTo(new CutCoordinator.PartitionEnds(List.of(5L, 8L), true));
     }
 
     /** Two concurrent coordinators must not double the length of a node's pause. */
@@ -87,7 +87,7 @@ final class SnapshotCoordinatorTest {
         deliver(1, MessageKinds.PAUSE, NUMBER);
         deliver(2, MessageKinds.PAUSE, NUMBER);
         assertThat(pauses).hasSize(1);
-        assertThat(sent).containsExactly(new Sent(2, MessageKinds.REFUSED));
+        assertThat(sent).containsExactly(new Sent(2, MessageKinds.REJECTED));
 
         deliver(2, MessageKinds.GO_ON, NUMBER);
         deliver(2, MessageKinds.PAUSE, NUMBER);

@@ -1,6 +1,6 @@
 package io.sierra.cluster.consistency;
 
-import io.sierra.cluster.replica.SnapshotWritePause;
+import io.sierra.cluster.replica.CutWritePause;
 import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
 import java.io.IOException;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A node pauses for one coordinator at a time, and then runs at least as long as it paused, so
  * that its followers do not time out.
  */
-public final class SnapshotCoordinator {
+public final class CutCoordinator {
     /** Maximum length of a pause, well below the election timeout. */
     private static final long PAUSE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -53,19 +53,19 @@ public final class SnapshotCoordinator {
 
     private final int ownNode;
     private final int partitionCount;
-    private final Consumer<SnapshotWritePause> pauses;
+    private final Consumer<CutWritePause> pauses;
     private final PeerMessageSender sender;
     private final Supplier<List<Integer>> nodes;
     private final IntFunction<CompletableFuture<Long>> latestEnd;
-    private final ReentrantLock snapshotLock = new ReentrantLock();
-    private final Map<Long, SnapshotAttempt> attempts = new ConcurrentHashMap<>();
+    private final ReentrantLock cutLock = new ReentrantLock();
+    private final Map<Long, CutAttempt> attempts = new ConcurrentHashMap<>();
 
-    /** Number of the last attempt; guarded by {@link #snapshotLock}. */
+    /** Number of the last attempt; guarded by {@link #cutLock}. */
     private long lastNumber = ThreadLocalRandom.current().nextLong();
 
     /**
      * The nodes that did not respond in the last failed attempt. Later snapshots exclude them too,
-     * or a hanging node would prolong every pause. Guarded by {@link #snapshotLock}.
+     * or a hanging node would prolong every pause. Guarded by {@link #cutLock}.
      */
     private List<Integer> silent = List.of();
 
@@ -74,7 +74,7 @@ public final class SnapshotCoordinator {
 
     private long nextPauseNanos = System.nanoTime();
 
-    private record PauseRequest(int node, long number, long startNanos, SnapshotWritePause pause) {
+    private record PauseRequest(int node, long number, long startNanos, CutWritePause pause) {
         /** Returns the earliest start of the next pause if this pause ends at {@code endNanos}. */
         long nextNanos(long endNanos) {
             return startNanos + 2 * Math.min(endNanos - startNanos, PAUSE_TIMEOUT_NANOS);
@@ -82,9 +82,9 @@ public final class SnapshotCoordinator {
     }
 
     /** The nodes' responses to one snapshot attempt. Each response is set only once. */
-    private static final class SnapshotAttempt {
+    private static final class CutAttempt {
         /** By node index: completes with the partitions that the node leads, once it has paused. */
-        private final Map<Integer, CompletableFuture<List<SnapshotWritePause.Led>>> paused =
+        private final Map<Integer, CompletableFuture<List<CutWritePause.Led>>> paused =
                 new HashMap<>();
 
         private final Map<Integer, CompletableFuture<Boolean>> confirmed = new HashMap<>();
@@ -94,7 +94,7 @@ public final class SnapshotCoordinator {
 
         final CompletableFuture<Boolean> allConfirmed;
 
-        SnapshotAttempt(List<Integer> nodes) {
+        CutAttempt(List<Integer> nodes) {
             for (int node : nodes) {
                 paused.put(node, new CompletableFuture<>());
                 confirmed.put(node, new CompletableFuture<>());
@@ -109,8 +109,8 @@ public final class SnapshotCoordinator {
                     .thenApply(_ -> true);
         }
 
-        void onPaused(int node, List<SnapshotWritePause.Led> led) {
-            CompletableFuture<List<SnapshotWritePause.Led>> answer = paused.get(node);
+        void onPaused(int node, List<CutWritePause.Led> led) {
+            CompletableFuture<List<CutWritePause.Led>> answer = paused.get(node);
             if (answer != null) {
                 answer.complete(led);
             }
@@ -137,8 +137,8 @@ public final class SnapshotCoordinator {
         List<Long> ends(int partitionCount) {
             long[] ends = new long[partitionCount];
             Arrays.fill(ends, -1);
-            for (CompletableFuture<List<SnapshotWritePause.Led>> answer : paused.values()) {
-                for (SnapshotWritePause.Led led : answer.join()) {
+            for (CompletableFuture<List<CutWritePause.Led>> answer : paused.values()) {
+                for (CutWritePause.Led led : answer.join()) {
                     ends[led.partitionId()] = Math.max(ends[led.partitionId()], led.end());
                 }
             }
@@ -147,10 +147,10 @@ public final class SnapshotCoordinator {
     }
 
     /** Creates a coordinator; {@code nodes} supplies the live nodes, including this node. */
-    public SnapshotCoordinator(
+    public CutCoordinator(
             int ownNode,
             int partitionCount,
-            Consumer<SnapshotWritePause> pauses,
+            Consumer<CutWritePause> pauses,
             PeerMessageSender sender,
             Supplier<List<Integer>> nodes,
             IntFunction<CompletableFuture<Long>> latestEnd) {
@@ -170,9 +170,9 @@ public final class SnapshotCoordinator {
      * @param skipsLeaderless true to return -1 for a partition without a leader, instead of
      *     throwing
      */
-    public PartitionEnds find(boolean skipsLeaderless) throws IOException {
+    public PartitionEnds takeCut(boolean skipsLeaderless) throws IOException {
         try {
-            if (!snapshotLock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            if (!cutLock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException(
                         "another backup is starting on this node: run this backup again later");
             }
@@ -184,7 +184,7 @@ public final class SnapshotCoordinator {
             for (int number = 0; number < ATTEMPTS; number++) {
                 List<Integer> asked = new ArrayList<>(nodes.get());
                 asked.removeAll(silent);
-                SnapshotAttempt attempt = new SnapshotAttempt(asked);
+                CutAttempt attempt = new CutAttempt(asked);
                 if (isOfOneInstant(attempt, asked)) {
                     List<Long> ends = attempt.ends(partitionCount);
                     if (ends.stream().allMatch(end -> end >= 0)) {
@@ -202,7 +202,7 @@ public final class SnapshotCoordinator {
         } catch (InterruptedException e) {
             throw interrupted(e);
         } finally {
-            snapshotLock.unlock();
+            cutLock.unlock();
         }
     }
 
@@ -211,7 +211,7 @@ public final class SnapshotCoordinator {
         return new IOException("interrupted", e);
     }
 
-    private boolean isOfOneInstant(SnapshotAttempt attempt, List<Integer> asked)
+    private boolean isOfOneInstant(CutAttempt attempt, List<Integer> asked)
             throws InterruptedException {
         long number = ++lastNumber;
         attempts.put(number, attempt);
@@ -277,19 +277,19 @@ public final class SnapshotCoordinator {
             case MessageKinds.PAUSE -> pause(node, number);
             case MessageKinds.GO_ON -> resume(node, number);
             case MessageKinds.PAUSED -> {
-                SnapshotAttempt attempt = attempts.get(number);
+                CutAttempt attempt = attempts.get(number);
                 if (attempt != null) {
                     attempt.onPaused(node, read(message));
                 }
             }
             case MessageKinds.SURE -> {
-                SnapshotAttempt attempt = attempts.get(number);
+                CutAttempt attempt = attempts.get(number);
                 if (attempt != null) {
                     attempt.onConfirmed(node);
                 }
             }
             default -> {
-                SnapshotAttempt attempt = attempts.get(number);
+                CutAttempt attempt = attempts.get(number);
                 if (attempt != null) {
                     attempt.allPaused.complete(false);
                 }
@@ -299,15 +299,15 @@ public final class SnapshotCoordinator {
 
     private void pause(int node, long number) {
         long now = System.nanoTime();
-        SnapshotWritePause pause =
-                new SnapshotWritePause(
+        CutWritePause pause =
+                new CutWritePause(
                         now + PAUSE_TIMEOUT_NANOS,
                         led -> reportPaused(node, number, led),
                         () -> sendTo(node, MessageKinds.SURE, number));
         if (begin(new PauseRequest(node, number, now, pause))) {
             pauses.accept(pause);
         } else {
-            sendTo(node, MessageKinds.REFUSED, number);
+            sendTo(node, MessageKinds.REJECTED, number);
         }
     }
 
@@ -323,12 +323,12 @@ public final class SnapshotCoordinator {
     private synchronized void resume(int node, long number) {
         PauseRequest asked = lastPause;
         if (asked != null && asked.node == node && asked.number == number) {
-            asked.pause.end();
+            asked.pause.resumeWrites();
             nextPauseNanos = asked.nextNanos(System.nanoTime());
         }
     }
 
-    private void reportPaused(int node, long number, List<SnapshotWritePause.Led> led) {
+    private void reportPaused(int node, long number, List<CutWritePause.Led> led) {
         ByteBuffer message =
                 ByteBuffer.allocate(1 + Long.BYTES + led.size() * PARTITION_BYTES)
                         .put(MessageKinds.PAUSED)
@@ -337,10 +337,10 @@ public final class SnapshotCoordinator {
         sendTo(node, message.array());
     }
 
-    private static List<SnapshotWritePause.Led> read(ByteBuffer message) {
-        List<SnapshotWritePause.Led> led = new ArrayList<>();
+    private static List<CutWritePause.Led> read(ByteBuffer message) {
+        List<CutWritePause.Led> led = new ArrayList<>();
         while (message.hasRemaining()) {
-            led.add(new SnapshotWritePause.Led(message.getInt(), message.getLong()));
+            led.add(new CutWritePause.Led(message.getInt(), message.getLong()));
         }
         return led;
     }

@@ -3,7 +3,7 @@ package io.sierra.server.resp;
 import io.sierra.protocol.reply.Failure;
 
 /** Rejects a request with an error reply. The request has had no effect. */
-public final class RefusedException extends RuntimeException {
+public final class CommandRejectedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final String text;
@@ -12,7 +12,7 @@ public final class RefusedException extends RuntimeException {
      * Creates a rejection with the given error text, which starts with the error code. Pass any
      * argument of unlimited length through {@code TextExcerpt.of} before the text quotes it.
      */
-    public RefusedException(String text) {
+    public CommandRejectedException(String text) {
         // A rejection is expected and only reported to the client, so omit the stack trace.
         super(
                 text,
@@ -22,11 +22,11 @@ public final class RefusedException extends RuntimeException {
         this.text = text;
     }
 
-    public RefusedException(Failure failure) {
+    public CommandRejectedException(Failure failure) {
         this(ErrorReplies.of(failure));
     }
 
-    public String text() {
+    public String errorReply() {
         return text;
     }
 }

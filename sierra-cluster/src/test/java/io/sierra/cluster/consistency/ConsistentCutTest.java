@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @IntegrationTest
-final class ConsistentSnapshotTest {
+final class ConsistentCutTest {
     private static final int NODES = 4;
     private static final int COPIES = 3;
     private static final int CLIENTS = 4;
@@ -55,7 +55,7 @@ final class ConsistentSnapshotTest {
 
     @Test
     @SystemTest
-    void snapshot_underLoad_containsAPrefixOfEachClientsAppends() throws Exception {
+    void cut_underLoad_containsAPrefixOfEachClientsAppends() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES, COPIES)) {
             cluster.startAll();
             TestCluster.append(cluster.node(0), "first", new ExpectedVersion.Any(), null);
@@ -65,12 +65,12 @@ final class ConsistentSnapshotTest {
                 chains.add(new CopyOnWriteArrayList<>());
                 clients.add(start(cluster, client, chains.get(client)));
             }
-            List<ConsistentSnapshot> snapshots = new ArrayList<>();
+            List<ConsistentCut> snapshots = new ArrayList<>();
             for (int i = 0; i < SNAPSHOTS; i++) {
                 int before = chains.getFirst().size();
                 TestCluster.await("clients go on", () -> chains.getFirst().size() > before + 20);
                 List<Integer> acknowledged = chains.stream().map(List::size).toList();
-                ConsistentSnapshot snapshot = awaitPointInTime(cluster.node(i % NODES));
+                ConsistentCut snapshot = awaitPointInTime(cluster.node(i % NODES));
                 snapshots.add(snapshot);
                 for (int client = 0; client < CLIENTS; client++) {
                     int size = acknowledged.get(client);
@@ -83,7 +83,7 @@ final class ConsistentSnapshotTest {
                 client.join();
             }
             assertThat(problems).isEmpty();
-            for (ConsistentSnapshot snapshot : snapshots) {
+            for (ConsistentCut snapshot : snapshots) {
                 assertThat(snapshot.isOfOneInstant()).isTrue();
                 assertThat(snapshot.storeId()).isEqualTo(snapshots.getFirst().storeId());
                 chains.forEach(chain -> assertIsPrefix(snapshot, chain));
@@ -92,29 +92,28 @@ final class ConsistentSnapshotTest {
     }
 
     /** Repeats the snapshot, because busy nodes may fail to pause within the same 250 ms. */
-    private static ConsistentSnapshot awaitPointInTime(LocalNode node) throws IOException {
+    private static ConsistentCut awaitPointInTime(LocalNode node) throws IOException {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        ConsistentSnapshot snapshot;
+        ConsistentCut snapshot;
         do {
             snapshot = node.takeCut(/* skipsUnavailable= */ false);
         } while (!snapshot.isOfOneInstant() && System.nanoTime() - end < 0);
         return snapshot;
     }
 
-    private static boolean has(ConsistentSnapshot snapshot, AppendResult.Appended event) {
+    private static boolean has(ConsistentCut snapshot, AppendResult.Appended event) {
         return event.firstPartitionSequence() < snapshot.ends().get(event.partitionId());
     }
 
-    private static void assertIsPrefix(
-            ConsistentSnapshot snapshot, List<AppendResult.Appended> chain) {
+    private static void assertIsPrefix(ConsistentCut snapshot, List<AppendResult.Appended> chain) {
         long included = chain.stream().filter(event -> has(snapshot, event)).count();
         assertThat(chain.stream().limit(included)).allMatch(event -> has(snapshot, event));
     }
 
     @Test
-    void snapshot_ofEmptyStandaloneNode_endsAtSequenceZero() throws IOException {
+    void cut_ofEmptyStandaloneNode_endsAtSequenceZero() throws IOException {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
-            ConsistentSnapshot snapshot = node.takeCut(/* skipsUnavailable= */ false);
+            ConsistentCut snapshot = node.takeCut(/* skipsUnavailable= */ false);
             assertThat(snapshot.isOfOneInstant()).isTrue();
             assertThat(snapshot.ends())
                     .hasSize(node.partitioning().partitionCount())
@@ -124,11 +123,11 @@ final class ConsistentSnapshotTest {
 
     @Test
     @SystemTest
-    void snapshot_ofConstantlyChangingStandaloneNode_isNotPointInTime() {
+    void cut_ofConstantlyChangingStandaloneNode_isNotPointInTime() {
         AtomicLong appended = new AtomicLong();
-        StoreMetadata meta = StoreMetadata.ofEvents(new UUID(1, 2), 1, 1, 1 << 20);
-        ConsistentSnapshot snapshot =
-                ConsistentSnapshot.ofSingleServer(
+        StoreMetadata meta = StoreMetadata.forLogicalCopy(new UUID(1, 2), 1, 1, 1 << 20);
+        ConsistentCut snapshot =
+                ConsistentCut.ofSingleServer(
                         meta, () -> List.of(appended.incrementAndGet()), meta::features);
         assertThat(snapshot.isOfOneInstant()).isFalse();
         assertThat(snapshot.ends()).containsExactly(appended.get());

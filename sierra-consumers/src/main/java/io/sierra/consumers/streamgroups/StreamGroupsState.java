@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param end the exclusive log version that the snapshot covers; other nodes' events may lie
  *     between this version and the snapshot event
  */
-record GroupsSnapshot(long end, GroupStateMachine lists) {
+record StreamGroupsState(long end, GroupStateMachine lists) {
     private static final int FORMAT = 1;
     private static final int NO_CONSUMER = -1;
 
@@ -84,11 +84,12 @@ record GroupsSnapshot(long end, GroupStateMachine lists) {
      * Decodes a payload, and announces the size of the state to {@code reserve} as it grows.
      * Returns null if the payload is malformed, and throws if a newer release wrote it.
      */
-    static @Nullable GroupsSnapshot decode(byte[] payload, LongConsumer reserve)
+    static @Nullable StreamGroupsState decode(byte[] payload, LongConsumer reserve)
             throws IOException {
         try {
             GroupRequestLogDecoder in = new GroupRequestLogDecoder(payload, FORMAT);
-            GroupsSnapshot snapshot = new GroupsSnapshot(in.number(), new GroupStateMachine());
+            StreamGroupsState snapshot =
+                    new StreamGroupsState(in.number(), new GroupStateMachine());
             for (int left = in.count(); left > 0; left--) {
                 String name = in.name();
                 long before = snapshot.lists.sizeBytes() + GroupHeapEstimator.ofGroup(name);

@@ -13,33 +13,33 @@ import org.jspecify.annotations.Nullable;
  * @param leader null if no leader is being heard
  * @param term the highest promised term
  * @param configurationIndex index of the CONFIG entry that lists the voters
- * @param confirmedIndex the commit index
+ * @param committedIndex the commit index
  * @param lastIndex index of the last log entry
  * @param leaderChanges leader changes seen since startup
  * @param lag number of committed entries that this replica lacks
  * @param conflict locally committed events that the leader lacks; null if there are none
  */
-public record ReplicaStateSnapshot(
+public record ReplicaStateView(
         @Nullable Member leader,
         long term,
         long configurationIndex,
-        long confirmedIndex,
+        long committedIndex,
         long lastIndex,
         List<Member> voters,
         long leaderChanges,
         long lag,
         ClusterStatus.@Nullable Conflict conflict) {
     /** Placeholder for a replica that has not published its state yet. */
-    public static final ReplicaStateSnapshot UNKNOWN =
-            new ReplicaStateSnapshot(
+    public static final ReplicaStateView UNKNOWN =
+            new ReplicaStateView(
                     null, 0, 0, 0, 0, List.of(), 0, /* lag= */ 0, /* conflict= */ null);
 
-    boolean differsOnlyByCommits(ReplicaStateSnapshot other) {
+    boolean differsOnlyByCommits(ReplicaStateView other) {
         return Objects.equals(leader, other.leader)
                 && term == other.term
                 && configurationIndex == other.configurationIndex
-                && (confirmedIndex >= configurationIndex)
-                        == (other.confirmedIndex >= configurationIndex)
+                && (committedIndex >= configurationIndex)
+                        == (other.committedIndex >= configurationIndex)
                 && voters.equals(other.voters)
                 && leaderChanges == other.leaderChanges
                 && lag == other.lag
@@ -50,7 +50,7 @@ public record ReplicaStateSnapshot(
      * Returns true if a committed configuration lists the member, so it has bootstrapped the
      * partition. The log of a recovered node still lists the voters of its former cluster.
      */
-    public boolean isBegunBy(Member member) {
-        return voters.contains(member) && confirmedIndex >= configurationIndex;
+    public boolean isBootstrappedBy(Member member) {
+        return voters.contains(member) && committedIndex >= configurationIndex;
     }
 }

@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-final class SnapshotWritePauseTest {
+final class CutWritePauseTest {
     @Test
     void pausedThread_doesNotKeepItsReportInTheBatch() {
         SendRoundProbe round = new SendRoundProbe();
         List<Boolean> batchedReports = new ArrayList<>();
-        SnapshotWritePause pause =
-                new SnapshotWritePause(
+        CutWritePause pause =
+                new CutWritePause(
                         System.nanoTime() + TimeUnit.HOURS.toNanos(1),
                         _ -> batchedReports.add(round.queueMessage() && round.awaitsFlush()),
                         () -> {});
         pause.begin(1);
-        pause.end();
+        pause.resumeWrites();
 
         var _ = PerThreadMessageBatch.begin();
         try {

@@ -1,13 +1,13 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.cluster.consistency.ConsistentSnapshot;
+import io.sierra.cluster.consistency.ConsistentCut;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.RefusedException;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.bucket.EventTimestampClock;
 import io.sierra.storage.meta.FormatFeatures;
@@ -36,7 +36,7 @@ import java.util.UUID;
  * data loss, and {@code ECUT FRACTIONS} lists the fractions of a millisecond that other replies
  * omit from event times. {@link BackupMonitoringSubcommands} has the subcommands for monitoring.
  */
-final class BackupSnapshotCommand extends EventLoopCommand {
+final class BackupCutCommand extends EventLoopCommand {
     private static final String NO_PERMISSION =
             "NOPERM a backup needs permission to read all streams: grant %R~* and %R~$users";
 
@@ -50,15 +50,16 @@ final class BackupSnapshotCommand extends EventLoopCommand {
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        User limits = client.access().limits();
-        boolean isDone = 2 <= request.count() && request.count() <= 4 && request.is(1, "DONE");
-        boolean retires = request.count() == 3 && request.is(1, "RETIRE");
-        boolean expects = request.count() == 3 && request.is(1, "EXPECT");
-        boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
-        boolean listsFractions = request.count() == 5 && request.is(1, "FRACTIONS");
-        boolean describesLoss = request.count() == 4 && request.is(1, "LOST");
-        boolean seals = request.count() == 4 && request.is(1, "SEAL");
-        boolean skipsUnavailable = request.count() == 2 && request.is(1, "AVAILABLE");
+        User limits = client.permissions().userIfRestricted();
+        boolean isDone =
+                2 <= request.count() && request.count() <= 4 && request.isKeyword(1, "DONE");
+        boolean retires = request.count() == 3 && request.isKeyword(1, "RETIRE");
+        boolean expects = request.count() == 3 && request.isKeyword(1, "EXPECT");
+        boolean listsExpired = request.count() == 5 && request.isKeyword(1, "GONE");
+        boolean listsFractions = request.count() == 5 && request.isKeyword(1, "FRACTIONS");
+        boolean describesLoss = request.count() == 4 && request.isKeyword(1, "LOST");
+        boolean seals = request.count() == 4 && request.isKeyword(1, "SEAL");
+        boolean skipsUnavailable = request.count() == 2 && request.isKeyword(1, "AVAILABLE");
         if (request.count() > 1
                 && !isDone
                 && !retires
@@ -68,13 +69,13 @@ final class BackupSnapshotCommand extends EventLoopCommand {
                 && !listsExpired
                 && !describesLoss
                 && !listsFractions) {
-            throw new RefusedException(
+            throw new CommandRejectedException(
                     "ERR syntax error, expected ECUT [AVAILABLE|DONE], or ECUT GONE|FRACTIONS"
                             + " <partition> <start> <end>, or ECUT LOST <partition> <sequence>,"
                             + " or ECUT RETIRE|EXPECT <kind>, or ECUT SEAL <history> <time>");
         }
-        if (limits != null && !limits.seesWholeStore()) {
-            throw new RefusedException(NO_PERMISSION);
+        if (limits != null && !limits.mayReadAllStreamsAndUsers()) {
+            throw new CommandRejectedException(NO_PERMISSION);
         }
         if (describesLoss) {
             int partitionId = partitionIn(request, client);
@@ -115,13 +116,13 @@ final class BackupSnapshotCommand extends EventLoopCommand {
                     return failure == null
                             ? read.run()
                             : () -> {
-                                throw new RefusedException(failure);
+                                throw new CommandRejectedException(failure);
                             };
                 });
     }
 
     static void beginRead(CommandDispatcher client, BlockingRead read) {
-        client.async()
+        client.asyncCommand()
                 .beginBlocking(() -> {
                     try {
                         return read.run();
@@ -146,7 +147,7 @@ final class BackupSnapshotCommand extends EventLoopCommand {
         } catch (NumberFormatException _) {
             // Reported by the exception below.
         }
-        throw new RefusedException(
+        throw new CommandRejectedException(
                 "INVALIDARG %s must be a number from 0 to %d".formatted(name, max));
     }
 
@@ -156,14 +157,14 @@ final class BackupSnapshotCommand extends EventLoopCommand {
         EventReader reader = client.node().reader();
         long known = Math.min(end, reader.watermark(partitionId));
         ExpiredRange expired = reader.expiredRange(partitionId, first, known);
-        return () -> write(expired, client.reply());
+        return () -> write(expired, client.replyWriter());
     }
 
     private static Runnable findLoss(CommandDispatcher client, int partitionId, long sequence)
             throws IOException {
         if (client.node().failureOf(partitionId) instanceof Failure.PartitionUnreachable unknown) {
             return () -> {
-                throw new RefusedException(unknown);
+                throw new CommandRejectedException(unknown);
             };
         }
         EventReader reader = client.node().reader();
@@ -172,22 +173,22 @@ final class BackupSnapshotCommand extends EventLoopCommand {
                         ? reader.lostRange(partitionId, sequence)
                         : null;
         return loss == null
-                ? () -> client.reply().nullValue()
-                : () -> writeLoss(loss, client.reply());
+                ? () -> client.replyWriter().writeNull()
+                : () -> writeLoss(loss, client.replyWriter());
     }
 
     private static void writeLoss(LostEventRange loss, RespWriter out) {
-        out.mapHeader(3);
-        out.bulk("start");
-        out.integer(loss.firstSequence());
-        out.bulk("end");
-        out.integer(loss.endSequence());
-        out.bulk("versions");
-        out.arrayHeader(3 * loss.versions().size());
+        out.writeMapHeader(3);
+        out.writeBulkString("start");
+        out.writeInteger(loss.firstSequence());
+        out.writeBulkString("end");
+        out.writeInteger(loss.endSequence());
+        out.writeBulkString("versions");
+        out.writeArrayHeader(3 * loss.versions().size());
         for (LostEntries.Versions lost : loss.versions()) {
-            out.bulk(new UUID(lost.keyHigh(), lost.keyLow()).toString());
-            out.integer(lost.firstVersion());
-            out.integer(lost.count());
+            out.writeBulkString(new UUID(lost.keyHigh(), lost.keyLow()).toString());
+            out.writeInteger(lost.firstVersion());
+            out.writeInteger(lost.count());
         }
     }
 
@@ -196,7 +197,7 @@ final class BackupSnapshotCommand extends EventLoopCommand {
             CommandDispatcher client, int partitionId, long first, long end) throws IOException {
         if (client.node().failureOf(partitionId) instanceof Failure.PartitionUnreachable unknown) {
             return () -> {
-                throw new RefusedException(unknown);
+                throw new CommandRejectedException(unknown);
             };
         }
         List<Long> pairs = new ArrayList<>();
@@ -214,34 +215,34 @@ final class BackupSnapshotCommand extends EventLoopCommand {
                                 pairs.add(event.partitionSequence());
                                 pairs.add(
                                         (long)
-                                                EventTimestampClock.fractionOf(
+                                                EventTimestampClock.subMillisNanosOf(
                                                         event.timestampNanos()));
                                 return true;
                             });
         }
         return () -> {
-            RespWriter out = client.reply();
-            out.arrayHeader(pairs.size());
-            pairs.forEach(out::integer);
+            RespWriter out = client.replyWriter();
+            out.writeArrayHeader(pairs.size());
+            pairs.forEach(out::writeInteger);
         };
     }
 
     private static void write(ExpiredRange expired, RespWriter out) {
-        out.mapHeader(3);
-        out.bulk("end");
-        out.integer(expired.endSequence());
-        out.bulk("lost");
-        out.integer(expired.lostSequence());
-        out.bulk("last_versions");
-        out.arrayHeader(expired.lastVersions().size());
+        out.writeMapHeader(3);
+        out.writeBulkString("end");
+        out.writeInteger(expired.endSequence());
+        out.writeBulkString("lost");
+        out.writeInteger(expired.lostSequence());
+        out.writeBulkString("last_versions");
+        out.writeArrayHeader(expired.lastVersions().size());
         for (ExpiredRange.LastVersion last : expired.lastVersions()) {
-            out.mapHeader(3);
-            out.bulk("sequence");
-            out.integer(last.sequence());
-            out.bulk("stream_hash");
-            out.bulk(new UUID(last.stream().high(), last.stream().low()).toString());
-            out.bulk("version");
-            out.integer(last.version());
+            out.writeMapHeader(3);
+            out.writeBulkString("sequence");
+            out.writeInteger(last.sequence());
+            out.writeBulkString("stream_hash");
+            out.writeBulkString(new UUID(last.stream().high(), last.stream().low()).toString());
+            out.writeBulkString("version");
+            out.writeInteger(last.version());
         }
     }
 
@@ -253,14 +254,14 @@ final class BackupSnapshotCommand extends EventLoopCommand {
                 skipsUnavailable
                         ? RestoreStatusFields.of(client.node(), directory)
                         : RestoreStatusFields.NONE;
-        ConsistentSnapshot snapshot = client.node().takeCut(skipsUnavailable);
+        ConsistentCut snapshot = client.node().takeCut(skipsUnavailable);
         Map<String, UUID> ids = new TreeMap<>();
         // A restored cluster has a new store id, on which all nodes agree.
         if (client.node().cluster() == null) {
-            HistoryIdFile.HISTORY.of(directory).ifPresent(id -> ids.put("history", id));
+            HistoryIdFile.HISTORY.read(directory).ifPresent(id -> ids.put("history", id));
         }
         if (skipsUnavailable) {
-            HistoryIdFile.LOSS.of(directory).ifPresent(id -> ids.put("loss", id));
+            HistoryIdFile.LOSS.read(directory).ifPresent(id -> ids.put("loss", id));
         }
         return () -> write(snapshot, ids, /* addsTime= */ skipsUnavailable, restore, client);
     }
@@ -270,40 +271,40 @@ final class BackupSnapshotCommand extends EventLoopCommand {
      * id differently, so that older backup tools fail instead of making an incomplete backup.
      */
     private static void write(
-            ConsistentSnapshot snapshot,
+            ConsistentCut snapshot,
             Map<String, UUID> ids,
             boolean addsTime,
             RestoreStatusFields restore,
             CommandDispatcher client) {
-        RespWriter out = client.reply();
+        RespWriter out = client.replyWriter();
         Set<String> features = new TreeSet<>(snapshot.features());
         features.removeAll(FormatFeatures.UNLISTED);
         features.remove(FormatFeatures.COMPRESSED); // the backup tool writes plain segments
-        out.mapHeader(
+        out.writeMapHeader(
                 (features.isEmpty() ? 5 : 6) + ids.size() + (addsTime ? 1 : 0) + restore.count());
-        out.bulk(features.isEmpty() ? "store_id" : "store");
-        out.bulk(snapshot.storeId().toString());
+        out.writeBulkString(features.isEmpty() ? "store_id" : "store");
+        out.writeBulkString(snapshot.storeId().toString());
         if (!features.isEmpty()) {
-            out.bulk("features");
-            out.bulkArray(features);
+            out.writeBulkString("features");
+            out.writeBulkStringArray(features);
         }
-        out.bulk("segment_size_bytes");
-        out.integer(snapshot.segmentSizeBytes());
-        out.bulk("num_buckets");
-        out.integer(client.node().partitioning().bucketCount());
-        out.bulk("one_instant");
-        out.bool(snapshot.isOfOneInstant());
-        out.bulk("ends");
-        out.arrayHeader(snapshot.ends().size());
-        snapshot.ends().forEach(out::integer);
+        out.writeBulkString("segment_size_bytes");
+        out.writeInteger(snapshot.segmentSizeBytes());
+        out.writeBulkString("num_buckets");
+        out.writeInteger(client.node().partitioning().bucketCount());
+        out.writeBulkString("one_instant");
+        out.writeBoolean(snapshot.isOfOneInstant());
+        out.writeBulkString("ends");
+        out.writeArrayHeader(snapshot.ends().size());
+        snapshot.ends().forEach(out::writeInteger);
         ids.forEach((name, id) -> {
-            out.bulk(name);
-            out.bulk(id.toString());
+            out.writeBulkString(name);
+            out.writeBulkString(id.toString());
         });
         restore.write(out);
         if (addsTime) {
-            out.bulk("time");
-            out.integer(Instant.now().toEpochMilli());
+            out.writeBulkString("time");
+            out.writeInteger(Instant.now().toEpochMilli());
         }
     }
 }
