@@ -228,7 +228,7 @@ final class ClusterErasureTest {
             int partitionId = eraser.partitioning().partitionOf(CUSTOMER.defaultPartitionKey());
 
             eraseAll(eraser);
-            eraser.cluster()
+            Objects.requireNonNull(eraser.cluster())
                     .awaitVisibleOnAllNodes(partitionId, eraser.reader().watermark(partitionId));
 
             EventReader reader = cluster.node(2).reader();

@@ -56,8 +56,7 @@ final class DisasterRecoveryTest {
             assertThatThrownBy(() -> recover(cluster, 3)).hasMessageContaining("node 4 is down");
 
             List<QuorumRecoveryOutcome> plan =
-                    cluster.node(1)
-                            .cluster()
+                    Objects.requireNonNull(cluster.node(1).cluster())
                             .recoverPartitions(
                                     new QuorumRecoveryRequest(
                                             Set.of(3, 4), /* isDryRun= */ true, _ -> null));
@@ -68,13 +67,17 @@ final class DisasterRecoveryTest {
                     .isNotEmpty()
                     .isEqualTo(stalled);
             List<PendingRewind> received = new CopyOnWriteArrayList<>();
-            List.of(0, 1, 2).forEach(node -> cluster.node(node).cluster().onRewind(received::add));
+            List.of(0, 1, 2)
+                    .forEach(node ->
+                            Objects.requireNonNull(cluster.node(node).cluster())
+                                    .onRewind(received::add));
             QuorumRecoveryRequest request =
                     new QuorumRecoveryRequest(
                             Set.of(3, 4),
                             /* isDryRun= */ false,
                             ends -> new PendingRewind(1, ends, Set.of()));
-            assertThat(cluster.node(0).cluster().recoverPartitions(request)).isEqualTo(plan);
+            assertThat(Objects.requireNonNull(cluster.node(0).cluster()).recoverPartitions(request))
+                    .isEqualTo(plan);
             assertThat(received)
                     .as("the cuts at the other survivors")
                     .hasSize(2)
@@ -105,7 +108,9 @@ final class DisasterRecoveryTest {
             cluster.stop(1);
             cluster.stop(2);
             awaitMembers(cluster, 0, 3, 4);
-            TopologyAdmin admin = Objects.requireNonNull(cluster.node(4).cluster().topology());
+            TopologyAdmin admin =
+                    Objects.requireNonNull(
+                            Objects.requireNonNull(cluster.node(4).cluster()).topology());
             assertThatThrownBy(() -> admin.remove(1)).hasMessageContaining("recover-partitions");
 
             assertThat(recover(cluster, 1, 2)).noneMatch(it -> it.action() == Action.BLOCKED);
@@ -134,7 +139,12 @@ final class DisasterRecoveryTest {
     void twoDisksOfACellLost_areRecoveredFromTheThird_andReplaced() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 6, 3)) {
             growFrom(3, 6, cluster);
-            assertThat(Objects.requireNonNull(cluster.node(0).cluster().topology()).cells().cells())
+            assertThat(
+                            Objects.requireNonNull(
+                                            Objects.requireNonNull(cluster.node(0).cluster())
+                                                    .topology())
+                                    .cells()
+                                    .cells())
                     .containsExactly(List.of(0, 1, 2), List.of(3, 4, 5));
             append(cluster.node(0));
             awaitEvents(cluster, 2 * STREAMS, 0, 3);
@@ -325,7 +335,7 @@ final class DisasterRecoveryTest {
         for (int node = first; node < count; node++) {
             cluster.start(node);
         }
-        cluster.node(0).cluster().resize(count);
+        Objects.requireNonNull(cluster.node(0).cluster()).resize(count);
         awaitSettled(cluster, IntStream.range(0, count).toArray());
     }
 
@@ -339,8 +349,7 @@ final class DisasterRecoveryTest {
 
     private static List<QuorumRecoveryOutcome> recover(TestCluster cluster, Integer... lost)
             throws IOException {
-        return cluster.node(0)
-                .cluster()
+        return Objects.requireNonNull(cluster.node(0).cluster())
                 .recoverPartitions(
                         new QuorumRecoveryRequest(Set.of(lost), /* isDryRun= */ false, _ -> null));
     }

@@ -1,5 +1,6 @@
 package io.sierra.cluster;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -46,7 +47,7 @@ final class SingleNodeRecoveryTest {
     }
 
     private static boolean hasCopies(LocalNode node) {
-        ClusterStatus status = node.cluster().status();
+        ClusterStatus status = requireNonNull(node.cluster()).status();
         return status != null
                 && status.partitions().stream()
                         .allMatch(p -> p.leader() >= 0 && p.voters().size() == NODES);

@@ -1,5 +1,7 @@
 package io.sierra.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.status.ClusterStatus;
@@ -137,7 +139,7 @@ public final class TestCluster implements AutoCloseable {
     String describe() {
         StringBuilder text = new StringBuilder();
         for (LocalNode node : nodes) {
-            ClusterStatus status = node == null ? null : node.cluster().status();
+            ClusterStatus status = node == null ? null : requireNonNull(node.cluster()).status();
             if (status != null) {
                 text.append("%nnode %d".formatted(status.nodeIndex()));
                 status.partitions()
@@ -166,7 +168,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     static boolean hasVoters(LocalNode node, int count) {
-        ClusterStatus status = node.cluster().status();
+        ClusterStatus status = requireNonNull(node.cluster()).status();
         return status != null
                 && status.partitions().stream()
                         .allMatch(partition -> partition.voters().size() == count);

@@ -130,7 +130,7 @@ final class ClusterResizeTest {
                 writer.awaitMore();
                 cluster.stop(2); // misses the resize
                 CheckingSubscriber follower = new CheckingSubscriber(cluster.node(1));
-                cluster.node(1).cluster().resize(MANY);
+                Objects.requireNonNull(cluster.node(1).cluster()).resize(MANY);
                 restart(cluster, 0);
                 cluster.start(2);
                 cluster.nodeCount = MANY;
@@ -138,7 +138,7 @@ final class ClusterResizeTest {
                 startWithOtherLayout(cluster, 4);
                 awaitPlaced(cluster, MANY, MANY, FEW);
 
-                cluster.node(4).cluster().resize(FEW);
+                Objects.requireNonNull(cluster.node(4).cluster()).resize(FEW);
                 awaitPlaced(cluster, MANY, FEW, FEW);
                 cluster.stop(3);
                 cluster.stop(4);
@@ -182,10 +182,10 @@ final class ClusterResizeTest {
     void resize_onStandaloneNode_validatesNodeCountBeforeSuggestingRestart() throws IOException {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> node.cluster().resize(1))
+                    .isThrownBy(() -> Objects.requireNonNull(node.cluster()).resize(1))
                     .withMessage("the node count N must be between 2 and 1024, but got 1");
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> node.cluster().resize(3))
+                    .isThrownBy(() -> Objects.requireNonNull(node.cluster()).resize(3))
                     .withMessageEndingWith("--node-count 3");
         }
     }
@@ -196,15 +196,15 @@ final class ClusterResizeTest {
             cluster.start(0);
             LocalNode node = cluster.node(0);
             assertThatIOException()
-                    .isThrownBy(() -> node.cluster().resize(4))
+                    .isThrownBy(() -> Objects.requireNonNull(node.cluster()).resize(4))
                     .withMessage(
                             "the cluster has not formed yet: start all of its nodes before you"
                                     + " resize it");
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> node.cluster().resize(1))
+                    .isThrownBy(() -> Objects.requireNonNull(node.cluster()).resize(1))
                     .withMessage("the node count N must be between 2 and 1024, but got 1");
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> node.cluster().resize(2))
+                    .isThrownBy(() -> Objects.requireNonNull(node.cluster()).resize(2))
                     .withMessage(
                             "the node count N must not be less than replication.factor, which is 3"
                                     + " here");

@@ -1,5 +1,6 @@
 package io.sierra.cluster;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.EventId;
@@ -64,7 +65,9 @@ final class OfflineReplicaTest {
             cluster.startAll();
             var _ = append(cluster.node(0));
             int partition = partitionOn(cluster.node(0));
-            int first = Math.max(0, cluster.node(0).cluster().remoteLeaderOf(partition));
+            int first =
+                    Math.max(
+                            0, requireNonNull(cluster.node(0).cluster()).remoteLeaderOf(partition));
             LocalNode formerLeader = cluster.node(first);
             LocalNode second = cluster.node((first + 1) % 3);
             LocalNode intact = cluster.node((first + 2) % 3);

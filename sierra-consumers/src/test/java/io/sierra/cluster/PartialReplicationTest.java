@@ -61,7 +61,7 @@ final class PartialReplicationTest {
     }
 
     private static boolean isSettled(LocalNode node) {
-        ClusterStatus status = node.cluster().status();
+        ClusterStatus status = Objects.requireNonNull(node.cluster()).status();
         return status != null
                 && status.partitions().stream()
                         .allMatch(partition -> partition.voters().size() == COPIES);

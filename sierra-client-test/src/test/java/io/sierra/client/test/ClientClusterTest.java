@@ -175,7 +175,7 @@ class ClientClusterTest {
                             () -> APPENDS.matcher(operator.call("INFO", "commandstats")).find(),
                             /* expected= */ true);
 
-                    cluster.node(leader).cluster().transferLeadership();
+                    Objects.requireNonNull(cluster.node(leader).cluster()).transferLeadership();
                     RealCluster.await(
                             "another node leads",
                             () ->

@@ -39,7 +39,7 @@ final class PeerCallsTest {
         FutureTask<String> result = new FutureTask<>(() -> String.valueOf(call.await(FOREVER)));
         Thread thread = Thread.ofPlatform().start(result);
         while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
-            Thread.yield();
+            Thread.onSpinWait();
         }
         return result;
     }

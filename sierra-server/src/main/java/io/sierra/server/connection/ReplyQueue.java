@@ -249,6 +249,7 @@ public final class ReplyQueue {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // two replies may have equal bytes
     private boolean mayOvertakeLast() {
         return overtakable != null && waiting.peekLast() == overtakable;
     }

@@ -1,5 +1,6 @@
 package io.sierra.server.contract;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
@@ -38,7 +39,9 @@ final class StreamConsumerGroupClusterTest {
                 first.add("größe", 0, ENTRIES);
                 assertThat(first.call("XGROUP CREATE größe g 0")).isEqualTo("OK");
             }
-            int leader = Math.max(0, cluster.node(0).cluster().remoteLeaderOf(partition));
+            int leader =
+                    Math.max(
+                            0, requireNonNull(cluster.node(0).cluster()).remoteLeaderOf(partition));
             List<Future<?>> workers = new ArrayList<>();
             for (int i = 0; i < 9; i++) {
                 StreamConsumerClient worker = new StreamConsumerClient(cluster.connect(i % 3));

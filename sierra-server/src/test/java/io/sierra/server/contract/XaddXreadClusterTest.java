@@ -3,6 +3,7 @@ package io.sierra.server.contract;
 import static io.sierra.server.contract.StreamEntryCommandHelper.call;
 import static io.sierra.server.contract.XaddTest.FUTURE;
 import static io.sierra.server.contract.XaddTest.TAKEN;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
@@ -34,7 +35,11 @@ class XaddXreadClusterTest {
                         cluster.node(0)
                                 .partitioning()
                                 .partitionOf(StreamId.of("客户").defaultPartitionKey());
-                leader = Math.max(0, cluster.node(0).cluster().remoteLeaderOf(partition));
+                leader =
+                        Math.max(
+                                0,
+                                requireNonNull(cluster.node(0).cluster())
+                                        .remoteLeaderOf(partition));
             }
             for (int node = 0; node < NODES; node++) {
                 addAndRead(cluster, node, (node + 1) % NODES, node + 1);

@@ -1,5 +1,7 @@
 package io.sierra.server.testing;
 
+import static java.util.Objects.requireNonNull;
+
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.config.CloneOptions;
@@ -177,9 +179,12 @@ public final class RealCluster implements AutoCloseable {
         for (int i = 0; i < running.length; i++) {
             LocalNode node = get(i).node();
             try {
-                await("each partition has its copies", () -> isComplete(node.cluster().status()));
+                await(
+                        "each partition has its copies",
+                        () -> isComplete(requireNonNull(node.cluster()).status()));
             } catch (AssertionError e) {
-                throw new AssertionError("node " + i + ": " + node.cluster().status(), e);
+                throw new AssertionError(
+                        "node " + i + ": " + requireNonNull(node.cluster()).status(), e);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.sierra.server.year;
 
 import static io.sierra.server.testing.RealCluster.await;
+import static java.util.Objects.requireNonNull;
 
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
@@ -124,7 +125,7 @@ final class YearCluster implements AutoCloseable {
     }
 
     private boolean isServing(Running each) {
-        ClusterStatus status = each.node.cluster().status();
+        ClusterStatus status = requireNonNull(each.node.cluster()).status();
         return status != null
                 && status.partitions().stream()
                         .allMatch(partition ->
@@ -161,7 +162,7 @@ final class YearCluster implements AutoCloseable {
 
     /** Makes the bucket threads notice a step of the clock without their usual delay. */
     void wake() {
-        running.forEach(each -> each.node.cluster().runDueWork());
+        running.forEach(each -> requireNonNull(each.node.cluster()).runDueWork());
     }
 
     /** Waits until retention has written the tombstones that are due. */

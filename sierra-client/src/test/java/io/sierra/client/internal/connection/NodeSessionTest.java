@@ -111,15 +111,17 @@ final class NodeSessionTest {
     @Test
     void bypass_inACluster_neverLetsAnAppendOvertakeItsPartition() throws IOException {
         String hello =
-                "%4\r\n"
-                    + "+num_partitions\r\n"
-                    + ":2\r\n"
-                    + "+node\r\n"
-                    + ":0\r\n"
-                    + "+cluster_id\r\n"
-                    + "+c\r\n"
-                    + "+reads\r\n"
-                    + "+current\r\n";
+                """
+                %4\r
+                +num_partitions\r
+                :2\r
+                +node\r
+                :0\r
+                +cluster_id\r
+                +c\r
+                +reads\r
+                +current\r
+                """;
         try (FakeNode node = new FakeNode();
                 RetryingCommandSender dispatcher =
                         node.dispatcher(node.connector(/* discovers= */ false), 2)) {
