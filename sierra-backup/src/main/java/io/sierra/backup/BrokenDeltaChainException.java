@@ -8,8 +8,6 @@ import java.time.Instant;
  * deltas (incremental changes) after its full backup ends too early.
  */
 public final class BrokenDeltaChainException extends IOException {
-    private static final long serialVersionUID = 1;
-
     /** The last recovery point that can be restored. */
     private final Instant reached;
 

@@ -20,8 +20,6 @@ final class ColdSegmentFile extends ForwardingFile {
      * segments takes an {@link IOException} for corruption.
      */
     static final class ReplacedException extends RuntimeException {
-        private static final long serialVersionUID = 1;
-
         ReplacedException(String name) {
             super(name + " was replaced while the backup was reading it");
         }

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown if a store does not continue the history in a backup target. */
 public final class DivergedStoreException extends IOException {
-    private static final long serialVersionUID = 1;
-
     public DivergedStoreException(String target, String difference) {
         super(
                 "the store has diverged from the backups in %s, for example after a restore: %s: use a new target"

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** A backup cannot be continued, because it may hold events that the store has lost. */
 public final class LostEventsInBackupException extends IOException {
-    private static final long serialVersionUID = 1L;
-
     LostEventsInBackupException() {
         super(
                 "note: the store has accepted a data loss, so all events are copied again; earlier"

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown if the source of a backup cannot supply a partition's events, but may supply others. */
 public final class UnreadablePartitionException extends IOException {
-    private static final long serialVersionUID = 1;
-
     public UnreadablePartitionException(String reason) {
         super(reason);
     }

@@ -7,8 +7,6 @@ import org.apache.kafka.common.config.ConfigException;
  * which may contain a password.
  */
 final class InvalidSettingException extends ConfigException {
-    private static final long serialVersionUID = 1L;
-
     private final String setting;
 
     InvalidSettingException(String setting, String problem) {

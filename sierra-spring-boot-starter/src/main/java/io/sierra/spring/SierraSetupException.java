@@ -5,8 +5,6 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 
 /** Thrown for a configuration error that prevents the application from starting. */
 final class SierraSetupException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     private final String problem;
     private final String action;
 

@@ -2,8 +2,6 @@ package io.sierra.tools;
 
 /** Ends a command with exit code 1. The user sees the message but no stack trace. */
 public final class CommandFailedException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     /** Creates an exception whose message should tell the user what to do, if possible. */
     public CommandFailedException(String message) {
         super(message);

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown if a file of a backup target is missing or corrupt, so that a retry cannot succeed. */
 public final class CorruptBackupTargetException extends IOException {
-    private static final long serialVersionUID = 1;
-
     public CorruptBackupTargetException(String message) {
         super(message);
     }

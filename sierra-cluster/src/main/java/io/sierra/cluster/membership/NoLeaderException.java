@@ -7,8 +7,6 @@ import java.io.IOException;
  * soon provide one.
  */
 public final class NoLeaderException extends IOException {
-    private static final long serialVersionUID = 1L;
-
     public NoLeaderException(String message) {
         super(message);
     }

@@ -7,8 +7,6 @@ import io.sierra.server.state.StateMemoryBudget;
  * StateMemoryBudget}. Nothing has been stored.
  */
 final class StateMemoryExceededException extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
     private final String text;
     private final long neededBytes;
 

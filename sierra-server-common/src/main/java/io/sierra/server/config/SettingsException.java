@@ -4,8 +4,6 @@ import java.util.List;
 
 /** Thrown for invalid settings. The message lists every error, not only the first. */
 public final class SettingsException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     SettingsException(List<String> problems) {
         super(text(problems));
     }

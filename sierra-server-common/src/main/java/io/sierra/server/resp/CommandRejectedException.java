@@ -4,8 +4,6 @@ import io.sierra.protocol.reply.Failure;
 
 /** Rejects a request with an error reply. The request has had no effect. */
 public final class CommandRejectedException extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
     private final String text;
 
     /**

@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A file for TLS is not valid. The message names the setting, the file and the reason. */
 public final class TlsFileException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     TlsFileException(String setting, Path file, String reason, @Nullable Throwable cause) {
         super("%s = %s: %s".formatted(setting, file, reason), cause);
     }

@@ -5,8 +5,6 @@ package io.sierra.server.access;
  * client.
  */
 public final class AclRuleException extends Exception {
-    private static final long serialVersionUID = 1;
-
     AclRuleException(String message) {
         super(message);
     }

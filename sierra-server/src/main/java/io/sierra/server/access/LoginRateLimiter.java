@@ -32,8 +32,6 @@ final class LoginRateLimiter {
     /** By client key, the time when its past login attempts, at one second each, stop counting. */
     private final Map<String, Long> busyUntil =
             new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true) {
-                private static final long serialVersionUID = 1;
-
                 @Override
                 protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
                     return size() > MAX_CLIENTS;

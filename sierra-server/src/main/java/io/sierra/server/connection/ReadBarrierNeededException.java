@@ -6,8 +6,6 @@ import java.io.IOException;
  * Ends a read whose result depends on partitions that are not current yet, so that it runs again.
  */
 final class ReadBarrierNeededException extends IOException {
-    private static final long serialVersionUID = 1L;
-
     private final int[] partitionIds;
 
     ReadBarrierNeededException(int[] partitionIds) {

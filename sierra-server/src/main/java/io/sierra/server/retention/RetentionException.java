@@ -8,8 +8,6 @@ import io.sierra.server.resp.ErrorReplies;
  * rejected. The message is the error reply for the client.
  */
 public final class RetentionException extends Exception {
-    private static final long serialVersionUID = 1;
-
     RetentionException(String reply) {
         super(reply);
     }

@@ -77,8 +77,6 @@ public final class ArchiveFrameFetcher implements ArchivedFrameAvailability {
 
     /** Thrown while a frame is still being fetched from cold storage. */
     public static final class FetchPendingException extends IOException {
-        private static final long serialVersionUID = 1;
-
         public FetchPendingException() {
             super("a frame is being read from cold storage");
         }

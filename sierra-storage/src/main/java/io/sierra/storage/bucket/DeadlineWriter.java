@@ -93,7 +93,6 @@ final class DeadlineWriter {
 
     /** Thrown if an entry that must precede an append cannot be staged now. */
     static final class RejectedException extends IOException {
-        private static final long serialVersionUID = 1;
         final transient Failure failure;
 
         RejectedException(Failure failure) {

@@ -100,8 +100,6 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Thrown if a replicated entry does not continue the local log. */
     public static final class MisfitException extends IllegalStateException {
-        private static final long serialVersionUID = 1;
-
         MisfitException(String misfit) {
             super(misfit);
         }

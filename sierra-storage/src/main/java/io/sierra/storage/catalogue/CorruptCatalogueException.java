@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown when a catalogue file is corrupt. The file can be rebuilt from the frames. */
 final class CorruptCatalogueException extends IOException {
-    private static final long serialVersionUID = 1;
-
     private final transient CatalogueFileId id;
 
     CorruptCatalogueException(CatalogueFileId id, String problem) {

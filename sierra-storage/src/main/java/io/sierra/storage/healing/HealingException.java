@@ -8,8 +8,6 @@ import java.io.IOException;
  * file is unchanged.
  */
 sealed class HealingException extends IOException {
-    private static final long serialVersionUID = 1;
-
     private final Remedy remedy;
 
     HealingException(Remedy remedy, String message) {
@@ -23,8 +21,6 @@ sealed class HealingException extends IOException {
 
     /** The fetched entries need more space than the corrupt ranges have. */
     static final class DoesNotFit extends HealingException {
-        private static final long serialVersionUID = 1;
-
         DoesNotFit() {
             super(
                     Remedy.REPLACE_NODE,

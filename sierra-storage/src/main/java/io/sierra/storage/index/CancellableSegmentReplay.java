@@ -18,8 +18,6 @@ final class CancellableSegmentReplay {
     }
 
     private static final class CancelledException extends RuntimeException {
-        private static final long serialVersionUID = 1;
-
         CancelledException() {
             super(null, null, false, false);
         }

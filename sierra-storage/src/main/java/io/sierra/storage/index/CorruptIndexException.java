@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Thrown when an index file is missing or corrupt, and must be rebuilt from the frames. */
 final class CorruptIndexException extends IOException {
-    private static final long serialVersionUID = 1L;
-
     private final transient IndexFileId file;
     private final transient VerifiedPageSet openState;
 

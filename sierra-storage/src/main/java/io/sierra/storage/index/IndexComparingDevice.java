@@ -23,8 +23,6 @@ final class IndexComparingDevice extends ReadOnlyDevice {
 
     /** Thrown when the existing file differs from the bytes being written. */
     static final class DifferenceException extends IOException {
-        private static final long serialVersionUID = 1L;
-
         private final long fileOffset;
 
         DifferenceException(long fileOffset, String problem) {

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** A small file was read without an error, but its contents are not what was written. */
 public final class CorruptFileException extends IOException {
-    private static final long serialVersionUID = 1;
-
     public CorruptFileException(String message) {
         super(message);
     }

@@ -10,8 +10,6 @@ import java.nio.file.NoSuchFileException;
  * temporary, and does not mean that the file is missing or corrupt.
  */
 public final class StorageUnavailableException extends IOException {
-    private static final long serialVersionUID = 1;
-
     /** Creates an exception whose message names the unreachable path. */
     public StorageUnavailableException(String message) {
         super(message);

@@ -365,8 +365,6 @@ public record StoreMetadata(
 
     /** The file exists but is corrupt. */
     private static final class CorruptMetadataException extends IOException {
-        private static final long serialVersionUID = 1;
-
         CorruptMetadataException(String message, Exception cause) {
             super(message, cause);
         }

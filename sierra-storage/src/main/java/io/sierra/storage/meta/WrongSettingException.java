@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown for a configuration error. A retry fails in the same way until the setting changes. */
 public final class WrongSettingException extends IOException {
-    private static final long serialVersionUID = 1;
-
     /** The message should name the setting or the file. */
     public WrongSettingException(String message) {
         super(message);

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown when a count request would be too expensive. A narrower request may succeed. */
 public final class CountTooExpensiveException extends IOException {
-    private static final long serialVersionUID = 1;
-
     CountTooExpensiveException(String reason) {
         super(reason);
     }

@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Thrown when a read needs a partition that is offline because it has lost entries. */
 public final class PartitionFailedException extends IOException {
-    private static final long serialVersionUID = 1;
-
     private final int partitionId;
     private final String reason;
 

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown when a read needs a partition whose bucket is still loading its indexes. */
 public final class PartitionLoadingException extends IOException {
-    private static final long serialVersionUID = 1;
-
     private final int bucketId;
     private final int percent;
 

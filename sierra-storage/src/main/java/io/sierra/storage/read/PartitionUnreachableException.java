@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown when a partition is stored only on other nodes, and none of them has answered. */
 public final class PartitionUnreachableException extends IOException {
-    private static final long serialVersionUID = 1;
-
     private final int partitionId;
 
     /** Creates an exception whose {@code reason} describes the attempts that were made. */

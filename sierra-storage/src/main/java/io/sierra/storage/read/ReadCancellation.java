@@ -14,8 +14,6 @@ public final class ReadCancellation {
 
     /** Thrown to end a read whose client no longer waits for the result. */
     public static final class AbandonedException extends IOException {
-        private static final long serialVersionUID = 1;
-
         private AbandonedException() {
             super("the read was canceled because the client closed its side of the connection");
         }

@@ -16,8 +16,6 @@ public final class ReaderPoolGuard {
 
     /** Aborts a read that reached cold storage. Its visitor may already have received events. */
     public static final class InArchiveException extends IOException {
-        private static final long serialVersionUID = 1;
-
         private InArchiveException() {
             super("the read requires cold storage");
         }

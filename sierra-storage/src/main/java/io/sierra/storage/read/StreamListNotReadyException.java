@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown when streams cannot be listed because a bucket's catalogue is still being built. */
 public final class StreamListNotReadyException extends IOException {
-    private static final long serialVersionUID = 1;
-
     private final int bucketId;
     private final int segmentsLeft;
 

@@ -7,8 +7,6 @@ import java.io.IOException;
  * or for another node, or may take long. The caller restarts the read on a thread that may block.
  */
 public final class WouldBlockException extends IOException {
-    private static final long serialVersionUID = 1;
-
     public WouldBlockException() {
         super("the read must be served by another node");
     }

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown for corrupt segment data. The message has file, offset, expected and actual value. */
 public final class CorruptSegmentException extends IOException {
-    private static final long serialVersionUID = 1;
-
     public CorruptSegmentException(
             String file, long fileOffset, String what, Object expected, Object actual) {
         super(

@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** Thrown if the contents of a {@link SelectionIndexFile} are invalid. */
 final class CorruptSelectionIndexException extends IOException {
-    private static final long serialVersionUID = 1;
-
     CorruptSelectionIndexException(String problem) {
         super(problem);
     }

@@ -2,8 +2,6 @@ package io.sierra.tools.format;
 
 /** Thrown if a line of an import file is not a valid event. */
 public final class BadLineException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     public BadLineException(String message) {
         super(message);
     }

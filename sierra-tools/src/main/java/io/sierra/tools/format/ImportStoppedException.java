@@ -5,8 +5,6 @@ package io.sierra.tools.format;
  * InterruptiblePipeInput} reports the signal to the user.
  */
 public final class ImportStoppedException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     ImportStoppedException() {
         super("a signal has stopped the import");
     }

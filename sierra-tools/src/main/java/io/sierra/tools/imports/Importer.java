@@ -54,8 +54,6 @@ public final class Importer implements AutoCloseable {
 
     /** Aborts the import at a rejected line unless {@code --skip-bad} is given. */
     private static final class ImportAbortedException extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
         ImportAbortedException() {
             super(null, null, false, false);
         }
