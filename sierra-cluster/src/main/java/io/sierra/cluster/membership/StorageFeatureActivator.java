@@ -59,7 +59,10 @@ public final class StorageFeatureActivator {
         /** Returns true if a message from the node arrived recently. */
         boolean isReachable(int node);
 
-        /** Announces the changed {@link Membership#knowledge} and rejects incompatible nodes. */
+        /**
+         * Announces the changed {@link Membership#announcedFeatures} and rejects incompatible
+         * nodes.
+         */
         void announceFeatures();
     }
 

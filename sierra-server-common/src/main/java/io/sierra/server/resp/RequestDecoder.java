@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A request is an array, usually of bulk strings, although all RESP3 types are accepted. Input
  * that does not start with {@code *} is an inline command, as in Redis. A well-formed request that
- * exceeds the {@link RespLimits} is discarded and returned with an {@link Arguments#refusal}.
+ * exceeds the {@link RespLimits} is discarded and returned with an {@link Arguments#rejection}.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class RequestDecoder {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how values are encoded in an event's JSON. {@link PushFormatTest} covers a whole event. */
+/** Tests how values are encoded in an event's JSON. {@code PushFormatTest} covers a whole event. */
 class EventJsonEncoderTest {
     private static final UUID SUBSCRIPTION = new UUID(1, 2);
     private static final ObjectMapper MAPPER = new ObjectMapper();

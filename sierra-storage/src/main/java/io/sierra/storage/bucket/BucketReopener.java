@@ -43,8 +43,8 @@ public final class BucketReopener {
      * What changes while the bucket is closed.
      *
      * @param healedPartitions the partitions to bring online, with their counts of {@linkplain
-     *     PartitionLog#failures failures}. If a count has changed, the partition has failed again,
-     *     and stays offline
+     *     PartitionLog#failureCount failures}. If a count has changed, the partition has failed
+     *     again, and stays offline
      * @param healedSegments the segments whose selection indexes may lack events
      * @param staleCatalogueFrom the first segment that the catalogue may describe wrongly
      * @param openSegment the healed copy of the open segment, or null

@@ -102,12 +102,12 @@ public final class HealableBucket {
         return bucket.partitionIds();
     }
 
-    /** See {@link PartitionLog#hasUnknownEnd}. */
+    /** See {@link PartitionLog#hasUnknownLogEnd}. */
     public boolean hasUnknownLogEnd(int partitionId) {
         return log(partitionId).hasUnknownLogEnd();
     }
 
-    /** See {@link PartitionLog#failures}. */
+    /** See {@link PartitionLog#failureCount}. */
     public int failureCountOf(int partitionId) {
         return log(partitionId).failureCount();
     }

@@ -150,7 +150,7 @@ public final class IndexPrefetchBatch {
         return defaultPartitionKeys[n];
     }
 
-    /** Returns {@link FoundEvent#isSealed} for lookup {@code n}. */
+    /** Returns {@link FoundEvent#isInFlushedIndex} for lookup {@code n}. */
     public boolean isInFlushedIndex(int n) {
         return sealed[n];
     }

@@ -170,7 +170,7 @@ public final class CompressedSegmentReader {
         return decoder.decode(records, group.start, fileOffset);
     }
 
-    /** See {@link CompressedFrameDecoder#corruptEnd}. */
+    /** See {@link CompressedFrameDecoder#corruptionEndOffset}. */
     long corruptEnd() {
         return decoder.corruptionEndOffset();
     }
