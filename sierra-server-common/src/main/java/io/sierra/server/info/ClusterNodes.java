@@ -49,7 +49,6 @@ public final class ClusterNodes {
                 .toList();
     }
 
-    /** Returns the nodes of the cluster after a resize. */
     public static List<Integer> nodesAfterResize(ClusterStatus status, int nodeCount) {
         return Topology.nodesAfterResize(currentNodes(status), nodeCount);
     }

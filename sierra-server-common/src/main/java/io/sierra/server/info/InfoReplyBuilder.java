@@ -104,7 +104,6 @@ public final class InfoReplyBuilder {
         streams.refresh(() -> {});
     }
 
-    /** Returns the counter of the XADD trim options that were ignored. */
     public IgnoredTrimOptionCounter ignoredTrimOptionCounter() {
         return untrimmed;
     }

@@ -18,7 +18,6 @@ public record NodeContactAddress(String address, String obstacle) {
                 node.clientAddress(), isTls ? "accepts only TLS connections, use --tls" : "");
     }
 
-    /** Returns the contact for a tool that uses TLS. */
     public static NodeContactAddress forTls(Member node) {
         return new NodeContactAddress(
                 node.tlsAddress(), node.tlsAddress().isEmpty() ? "no TLS address known" : "");

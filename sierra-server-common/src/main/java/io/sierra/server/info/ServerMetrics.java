@@ -55,7 +55,6 @@ public final class ServerMetrics {
         return stateBudget;
     }
 
-    /** Returns the number of active subscriptions. */
     public int subscriptionCount() {
         return subscriptions.getAsInt();
     }

@@ -30,7 +30,6 @@ public record EventReplyFormat(List<Field> selected, boolean isJson) {
         PAYLOAD,
         ERASED;
 
-        /** Returns the field's key in the map. */
         public String key() {
             return name().toLowerCase(Locale.ROOT);
         }

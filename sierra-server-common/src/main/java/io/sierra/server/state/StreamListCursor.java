@@ -82,7 +82,6 @@ public final class StreamListCursor {
         remaining = page.resumeAfter().map(name -> range.after(name.utf8())).orElse(null);
     }
 
-    /** Returns all remaining streams. */
     public List<ListedStream> toList() throws IOException {
         List<ListedStream> streams = new ArrayList<>();
         while (hasMore()) {

@@ -26,7 +26,6 @@ public final class UserAccountStream {
                 || eventName.equals(SystemStreamKind.Names.LOGIN_WAIVED);
     }
 
-    /** Returns true if the id is {@code $users}. */
     public static boolean isUsersStream(byte[] streamId) {
         return Arrays.equals(streamId, SystemStreams.USERS.utf8());
     }

@@ -28,7 +28,6 @@ public final class ByteSearch {
         return at;
     }
 
-    /** Returns the index of the first control character. */
     public static int indexOfControlCharacter(byte[] text, int start, int end) {
         int at = start;
         while (at <= end - Long.BYTES && below((long) LONG.get(text, at), ' ') == 0) {

@@ -10,7 +10,6 @@ import java.util.stream.Collectors;
 public final class ControlCharacters {
     private ControlCharacters() {}
 
-    /** Returns true if {@link #escape} would change the text. */
     public static boolean needsEscaping(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (isControl(text.charAt(i))) {

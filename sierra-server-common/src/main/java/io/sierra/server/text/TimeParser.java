@@ -87,7 +87,6 @@ public final class TimeParser {
         return time.atZone(zone).toInstant().toEpochMilli();
     }
 
-    /** Returns true if the time is in the range of event timestamps. */
     public static boolean isValidEventTime(long millis) {
         return millis >= 0 && millis <= MAX_EVENT_MILLIS;
     }

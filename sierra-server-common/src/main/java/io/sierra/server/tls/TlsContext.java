@@ -66,7 +66,6 @@ public final class TlsContext implements AutoCloseable {
         return files.clientAuthorities() != null;
     }
 
-    /** Returns when the certificate expires. */
     public Instant certificateExpiry() {
         return loaded.end;
     }

@@ -76,7 +76,6 @@ final class AclFileFormat {
         return new AclRuleException("line " + number + ": " + problem);
     }
 
-    /** Formats users as an ACL file that begins with the given comment lines. */
     static String format(Collection<User> users, String... comments) {
         return Stream.concat(
                         Stream.of(comments).map(comment -> "# " + comment),

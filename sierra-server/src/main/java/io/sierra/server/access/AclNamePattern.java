@@ -17,7 +17,6 @@ record AclNamePattern(String text, GlobPattern names, boolean isForReading, bool
         return isAny() && isForReading && isForWriting;
     }
 
-    /** Returns true if the pattern matches every name. */
     boolean isAny() {
         return text.equals(ANY);
     }

@@ -216,7 +216,6 @@ public record User(
         return false;
     }
 
-    /** Returns true if the user may subscribe to the channel. */
     public boolean maySubscribeToChannel(byte[] channel) {
         return channels.stream().anyMatch(p -> p.names().matches(channel, channel.length));
     }

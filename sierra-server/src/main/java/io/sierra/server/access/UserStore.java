@@ -32,7 +32,6 @@ interface UserStore {
     /** Deletes a user, or throws without a change; returns true if the user existed. */
     boolean deleteUser(String name) throws AclRuleException;
 
-    /** Writes the ACL file. */
     void saveUsersFile() throws AclRuleException, IOException;
 
     /** Reloads the ACL file. If the file is invalid, the users stay unchanged. */

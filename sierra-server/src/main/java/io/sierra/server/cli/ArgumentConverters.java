@@ -16,7 +16,6 @@ import picocli.CommandLine.TypeConversionException;
 final class ArgumentConverters {
     private ArgumentConverters() {}
 
-    /** Registers the converters with a command and the subcommands that it already has. */
     static void register(CommandLine root) {
         root.setCaseInsensitiveEnumValuesAllowed(true);
         String integer = "a whole number up to " + Integer.MAX_VALUE;

@@ -128,7 +128,6 @@ public final class ArgumentCursor {
         return position;
     }
 
-    /** Returns the error for an unexpected or missing next argument. */
     public CommandRejectedException unexpectedArgumentError(String expected) {
         String found = atEnd() ? "end of input" : request.kind(position).label();
         String option = intendedOption();
@@ -201,7 +200,6 @@ public final class ArgumentCursor {
         }
     }
 
-    /** Rejects a duplicate option. */
     public static void requireNotDuplicate(boolean isFirst, String option) {
         if (!isFirst) {
             throw invalidArgument(option + " already specified");
@@ -447,7 +445,6 @@ public final class ArgumentCursor {
         checkNumber(option, TimeArgument::problemWithTimestamp);
     }
 
-    /** Rejects the next argument if it is a number that has a problem. */
     private void checkNumber(String option, LongFunction<@Nullable String> problemWith) {
         int before = position;
         String problem = takeNumber() ? problemWith.apply(lastNumberClamped()) : null;

@@ -112,7 +112,6 @@ public final class CommandDispatcher implements RequestHandler {
                 : subscriptions().stalenessGuard();
     }
 
-    /** Returns the client's user and permissions. */
     public ClientPermissions permissions() {
         return connection.permissions();
     }

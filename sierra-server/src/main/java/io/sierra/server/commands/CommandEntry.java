@@ -38,7 +38,6 @@ public record CommandEntry(int index, CommandSpec spec, ServerCommand command, b
         return command.isLoggedIfSlow() ? SlowLogRedactor.redact(spec, request, hasFailed) : null;
     }
 
-    /** Returns true if the request has a valid arity for the command and its subcommand. */
     public boolean hasValidArity(Arguments request) {
         CommandSpec subcommand = spec.subcommandOf(request);
         return spec.hasValidArity(request.count())

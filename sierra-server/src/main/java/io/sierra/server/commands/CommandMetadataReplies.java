@@ -24,7 +24,6 @@ public final class CommandMetadataReplies {
         infos(table.all(), writer);
     }
 
-    /** {@code COMMAND COUNT}. */
     public void writeCount(RespWriter writer) {
         writer.writeInteger(table.all().size());
     }

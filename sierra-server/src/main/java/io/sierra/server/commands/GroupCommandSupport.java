@@ -36,7 +36,6 @@ public final class GroupCommandSupport {
         Runnable run() throws GroupException, IOException;
     }
 
-    /** Consumes the name of a group. */
     public static String takeGroup(ArgumentCursor words) {
         String name = words.takeText("group name");
         try {

@@ -43,7 +43,6 @@ public interface ServerCommand {
         return false;
     }
 
-    /** Returns true if the command is allowed in RESP2 subscriber mode. */
     default boolean isAllowedInSubscriberMode() {
         return false;
     }

@@ -76,7 +76,6 @@ public final class ClientPermissions {
         resetLogin();
     }
 
-    /** Resets the login to that of a new connection. */
     public void resetLogin() {
         Account everybody = access.accounts().defaultAccount();
         hasLoggedIn = false;
@@ -317,13 +316,11 @@ public final class ClientPermissions {
         }
     }
 
-    /** Returns true if the client may read the stream. */
     public boolean mayRead(StreamId stream) {
         User limits = userIfRestricted();
         return limits == null || limits.mayRead(stream);
     }
 
-    /** Restricts a filter to the events that the client may read. */
     public EventFilter restrictToReadable(EventFilter filter) {
         Account known = account;
         if (known == null || known.userIfRestricted() == null) {
@@ -333,7 +330,6 @@ public final class ClientPermissions {
         return EventFilter.ALL.equals(filter) ? visible : filter.and(visible);
     }
 
-    /** Returns true if the client may subscribe to all channels or patterns in the request. */
     public boolean maySubscribe(boolean arePatterns, Arguments request) {
         User limits = userIfRestricted();
         for (int i = 1; i < request.count() && limits != null; i++) {

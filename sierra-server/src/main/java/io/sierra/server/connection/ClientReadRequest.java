@@ -69,7 +69,6 @@ public non-sealed interface ClientReadRequest extends Request {
         return null;
     }
 
-    /** Returns true if the reply can be large. */
     default boolean mayHaveLargeReply() {
         return true;
     }

@@ -54,7 +54,6 @@ public final class ClientSession {
         return identity.version();
     }
 
-    /** Sets the protocol version that the client requested with HELLO. */
     public void setProtocolVersion(RespVersion wanted) {
         negotiated = true;
         identity = new ClientIdentity(wanted, name(), libraryName(), libraryVersion());
@@ -142,7 +141,6 @@ public final class ClientSession {
         mode = new SessionMode(newChannels, newPatterns, queuedCommands());
     }
 
-    /** Returns true if the client is subscribed to a channel or pattern. */
     public boolean isSubscribed() {
         SessionMode now = mode;
         return now.channels() + now.patterns() > 0;

@@ -12,7 +12,6 @@ public interface RequestHandler extends CommandMemory {
     /** Executes a request, submits it to another thread, or defers it. */
     void handle(Arguments request);
 
-    /** Returns true if an unfinished request blocks further requests. */
     boolean blocksNextRequest();
 
     /** Tries to resume the blocking request, and returns true if it made progress. */

@@ -28,7 +28,6 @@ public final class RespFeedEventEncoder extends FeedEventEncoder {
         this.scratchWriter = new RespWriter(scratch, version);
     }
 
-    /** Writes an event of any size. */
     static void write(EventView event, EventReplyFormat fields, RespWriter writer) {
         if (fields.isJson()) {
             writer.writeFrames(EventJsonEncoder.forCurrentThread().encodeEvent(event, writer));

@@ -17,7 +17,6 @@ public interface PushFormat {
     /** Writes the notification that all committed events have been sent. */
     void writeCaughtUp(UUID subscriptionId, Positions positions, RespWriter out);
 
-    /** Writes the heartbeat of an idle subscription. */
     void writeHeartbeat(UUID subscriptionId, Positions positions, RespWriter out);
 
     /** Writes a group member's assigned partitions and their start positions. */

@@ -58,7 +58,6 @@ record RequestedEntryId(long time, long version) {
         return UnsignedLongParser.parseClamped(digits);
     }
 
-    /** Returns true if the client chose the time. */
     boolean hasTime() {
         return time != MonotonicTimestamp.NOW;
     }
