@@ -199,9 +199,63 @@ public final class RespWriter {
         }
     }
 
+    public void writeIntegerIf(boolean isKnown, long value) {
+        if (isKnown) {
+            writeInteger(value);
+        } else {
+            writeNull();
+        }
+    }
+
     public void writeBulkStringArray(Collection<String> texts) {
-        writeArrayHeader(texts.size());
-        texts.forEach(this::writeBulkString);
+        writeArray(texts, this::writeBulkString);
+    }
+
+    public <T> void writeArray(Collection<T> elements, Consumer<T> writeElement) {
+        writeArrayHeader(elements.size());
+        elements.forEach(writeElement);
+    }
+
+    /** Writes a map entry. A name is a bulk string in both protocols, unlike a {@link ReplyKey}. */
+    public void writeField(String name, long value) {
+        writeBulkString(name);
+        writeInteger(value);
+    }
+
+    public void writeField(String name, boolean value) {
+        writeBulkString(name);
+        writeBoolean(value);
+    }
+
+    public void writeField(String name, String value) {
+        writeBulkString(name);
+        writeBulkString(value);
+    }
+
+    public void writeField(String name, byte[] value) {
+        writeBulkString(name);
+        writeBulkString(value);
+    }
+
+    public void writeField(String name, Collection<String> value) {
+        writeBulkString(name);
+        writeBulkStringArray(value);
+    }
+
+    public void writeField(ReplyKey key, long value) {
+        writeKey(key);
+        writeInteger(value);
+    }
+
+    public void writeField(ReplyKey key, String value) {
+        writeKey(key);
+        writeBulkString(value);
+    }
+
+    /** Writes a map entry whose value is null if {@code value} is negative. */
+    public void writeFieldOrNull(String name, long value) {
+        writeBulkString(name);
+        writeIntegerOrNull(value);
     }
 
     /** Starts a map of {@code size} entries, or in RESP2 an array of twice as many elements. */

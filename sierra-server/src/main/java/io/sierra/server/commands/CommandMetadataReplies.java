@@ -30,8 +30,7 @@ public final class CommandMetadataReplies {
 
     /** {@code COMMAND LIST}: an array of names. */
     public void writeList(RespWriter writer) {
-        writer.writeArrayHeader(table.all().size());
-        table.all().forEach(command -> writer.writeBulkString(command.name()));
+        writer.writeArray(table.all(), command -> writer.writeBulkString(command.name()));
     }
 
     /** {@code COMMAND INFO [name …]}: null for each unknown name; all commands if no names. */
@@ -61,8 +60,7 @@ public final class CommandMetadataReplies {
     }
 
     private static void infos(Collection<CommandSpec> commands, RespWriter writer) {
-        writer.writeArrayHeader(commands.size());
-        commands.forEach(command -> writeInfo(command, writer));
+        writer.writeArray(commands, command -> writeInfo(command, writer));
     }
 
     private static void writeInfo(CommandSpec command, RespWriter writer) {
@@ -91,10 +89,10 @@ public final class CommandMetadataReplies {
         boolean hasArguments = !command.arguments().isEmpty();
         boolean hasSubcommands = !command.subcommands().isEmpty();
         writer.writeMapHeader(4 + (hasArguments ? 1 : 0) + (hasSubcommands ? 1 : 0));
-        text("summary", command.summary(), writer);
-        text("since", table.sinceVersion(command), writer);
-        text("group", command.group(), writer);
-        text("complexity", command.complexity(), writer);
+        writer.writeField("summary", command.summary());
+        writer.writeField("since", table.sinceVersion(command));
+        writer.writeField("group", command.group());
+        writer.writeField("complexity", command.complexity());
         if (hasArguments) {
             writer.writeBulkString("arguments");
             arguments(command.arguments(), writer);
@@ -106,8 +104,7 @@ public final class CommandMetadataReplies {
     }
 
     private static void arguments(List<ArgumentSpec> arguments, RespWriter writer) {
-        writer.writeArrayHeader(arguments.size());
-        arguments.forEach(argument -> argument(argument, writer));
+        writer.writeArray(arguments, argument -> argument(argument, writer));
     }
 
     private static void argument(ArgumentSpec argument, RespWriter writer) {
@@ -115,10 +112,10 @@ public final class CommandMetadataReplies {
         boolean hasFlags = !argument.flags().isEmpty();
         boolean isGroup = !argument.arguments().isEmpty();
         writer.writeMapHeader(2 + (token == null ? 0 : 1) + (hasFlags ? 1 : 0) + (isGroup ? 1 : 0));
-        text("name", argument.name(), writer);
-        text("type", argument.type(), writer);
+        writer.writeField("name", argument.name());
+        writer.writeField("type", argument.type());
         if (token != null) {
-            text("token", token, writer);
+            writer.writeField("token", token);
         }
         if (hasFlags) {
             writer.writeBulkString("flags");
@@ -132,11 +129,6 @@ public final class CommandMetadataReplies {
 
     private static List<CommandSpec> subcommandsOf(CommandSpec command) {
         return command.subcommands().stream().map(sub -> sub.asSubcommandOf(command)).toList();
-    }
-
-    private static void text(String key, String value, RespWriter writer) {
-        writer.writeBulkString(key);
-        writer.writeBulkString(value);
     }
 
     private static void simpleSet(List<String> words, RespWriter writer) {

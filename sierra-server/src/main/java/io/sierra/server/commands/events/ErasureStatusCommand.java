@@ -74,24 +74,19 @@ final class ErasureStatusCommand implements ServerCommand.NonTransactional {
         for (NodeErasureStatus node : nodes) {
             EraseStatus status = node.status();
             out.writeMapHeader(FIELDS + (snapshots.isPresent() ? 1 : 0));
-            out.writeBulkString("node");
-            out.writeInteger(node.node());
-            out.writeBulkString("waiting");
-            out.writeIntegerOrNull(status == null ? UNKNOWN : status.waiting());
-            out.writeBulkString("segments_left");
-            out.writeIntegerOrNull(status == null ? UNKNOWN : status.segmentsLeft());
-            out.writeBulkString("oldest");
-            out.writeIntegerOrNull(
+            out.writeField("node", node.node());
+            out.writeFieldOrNull("waiting", status == null ? UNKNOWN : status.waiting());
+            out.writeFieldOrNull("segments_left", status == null ? UNKNOWN : status.segmentsLeft());
+            out.writeFieldOrNull(
+                    "oldest",
                     status == null || status.oldestMillis() == 0 ? UNKNOWN : status.oldestMillis());
             String problem =
                     status == null
                             ? node.problem()
                             : (seesAll ? status : status.withoutStreamNames()).problem();
-            out.writeBulkString("waits_for");
-            out.writeBulkString(problem == null ? "" : problem);
+            out.writeField("waits_for", problem == null ? "" : problem);
             if (snapshots.isPresent()) {
-                out.writeBulkString("snapshots_remain");
-                out.writeIntegerOrNull(snapshots.getAsInt());
+                out.writeFieldOrNull("snapshots_remain", snapshots.getAsInt());
             }
         }
     }

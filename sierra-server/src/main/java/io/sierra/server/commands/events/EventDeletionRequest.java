@@ -244,25 +244,17 @@ public record EventDeletionRequest(
     void write(@Nullable Stored stored, boolean erasesDeadline, RespWriter out) {
         long events = stored == null ? 0 : stored.eventCount();
         out.writeMapHeader((events == 0 ? 2 : 7) + (erasesDeadline ? 1 : 0));
-        out.writeBulkString("stream_id");
-        out.writeBulkString(streamId.utf8());
-        out.writeBulkString("events");
-        out.writeInteger(events);
+        out.writeField("stream_id", streamId.utf8());
+        out.writeField("events", events);
         if (stored != null && events > 0) {
-            out.writeBulkString("first_version");
-            out.writeInteger(stored.firstVersion);
-            out.writeBulkString("last_version");
-            out.writeInteger(stored.lastVersion);
-            out.writeBulkString("event_id");
-            out.writeBulkString(stored.id.toString());
-            out.writeBulkString("partition_id");
-            out.writeInteger(stored.partitionId);
-            out.writeBulkString("partition_sequence");
-            out.writeInteger(stored.partitionSequence);
+            out.writeField("first_version", stored.firstVersion);
+            out.writeField("last_version", stored.lastVersion);
+            out.writeField("event_id", stored.id.toString());
+            out.writeField("partition_id", stored.partitionId);
+            out.writeField("partition_sequence", stored.partitionSequence);
         }
         if (erasesDeadline) {
-            out.writeBulkString("deadlines");
-            out.writeInteger(1);
+            out.writeField("deadlines", 1);
         }
     }
 }

@@ -60,11 +60,9 @@ final class ListDeadlinesCommand implements ServerCommand.NonTransactional {
             Page page = new Page(this, context);
             PendingDeadline.forEachRecordStream(page.reader, page.ends, prefix, after, page::add);
             out.writeMapHeader(2);
-            out.writeBulkString("has_more");
-            out.writeBoolean(page.hasMore);
+            out.writeField("has_more", page.hasMore);
             out.writeBulkString("deadlines");
-            out.writeArrayHeader(page.found.size());
-            page.found.forEach(deadline -> write(deadline, out));
+            out.writeArray(page.found, deadline -> write(deadline, out));
         }
     }
 
@@ -109,21 +107,13 @@ final class ListDeadlinesCommand implements ServerCommand.NonTransactional {
 
     private static void write(PendingDeadline pending, RespWriter out) {
         out.writeMapHeader(8);
-        out.writeBulkString("stream_id");
-        out.writeBulkString(pending.streamId().utf8());
-        out.writeBulkString("partition_key");
-        out.writeBulkString(pending.partitionKey().toString());
-        out.writeBulkString("stream_version");
-        out.writeInteger(pending.streamVersion());
-        out.writeBulkString("due");
-        out.writeInteger(pending.dueMillis());
-        out.writeBulkString("event_id");
-        out.writeBulkString(pending.eventId().toString());
-        out.writeBulkString("event_name");
-        out.writeBulkString(pending.deadline().name());
-        out.writeBulkString("metadata");
-        out.writeBulkString(pending.deadline().metadata());
-        out.writeBulkString("payload");
-        out.writeBulkString(pending.deadline().payload());
+        out.writeField("stream_id", pending.streamId().utf8());
+        out.writeField("partition_key", pending.partitionKey().toString());
+        out.writeField("stream_version", pending.streamVersion());
+        out.writeField("due", pending.dueMillis());
+        out.writeField("event_id", pending.eventId().toString());
+        out.writeField("event_name", pending.deadline().name());
+        out.writeField("metadata", pending.deadline().metadata());
+        out.writeField("payload", pending.deadline().payload());
     }
 }

@@ -27,14 +27,12 @@ final class RetentionPolicyReplies {
         for (RetentionPolicyReport report : reports) {
             RetentionPolicy policy = report.rule();
             out.writeMapHeader(POLICY_FIELDS);
-            out.writeBulkString("pattern");
-            out.writeBulkString(policy.pattern().getBytes(UTF_8));
-            out.writeBulkString("keep");
-            out.writeBulkString(policy.keep().text());
+            out.writeField("pattern", policy.pattern().getBytes(UTF_8));
+            out.writeField("keep", policy.keep().text());
             out.writeBulkString("count");
-            integerOrNull(policy.keep().hasCount(), policy.count(), out);
+            out.writeIntegerIf(policy.keep().hasCount(), policy.count());
             out.writeBulkString("gone");
-            integerOrNull(visibility.mayReadAllMatching(policy.pattern()), report.gone(), out);
+            out.writeIntegerIf(visibility.mayReadAllMatching(policy.pattern()), report.gone());
             out.writeBulkString("oldest");
             report.oldestMillis().ifPresentOrElse(out::writeInteger, out::writeNull);
             out.writeBulkString("warning");
@@ -46,30 +44,17 @@ final class RetentionPolicyReplies {
         }
     }
 
-    private static void integerOrNull(boolean isPresent, long value, RespWriter out) {
-        if (isPresent) {
-            out.writeInteger(value);
-        } else {
-            out.writeNull();
-        }
-    }
-
     static void writePreview(PolicyPreview preview, RespWriter out) {
         out.writeMapHeader(PREVIEW_FIELDS);
-        out.writeBulkString("matched");
-        out.writeInteger(preview.matched());
-        out.writeBulkString("streams");
-        out.writeInteger(preview.streams());
-        out.writeBulkString("events");
-        out.writeInteger(preview.events());
+        out.writeField("matched", preview.matched());
+        out.writeField("streams", preview.streams());
+        out.writeField("events", preview.events());
         out.writeBulkString("oldest");
         preview.oldestMillis().ifPresentOrElse(out::writeInteger, out::writeNull);
         out.writeBulkString("newest");
         preview.newestMillis().ifPresentOrElse(out::writeInteger, out::writeNull);
         out.writeBulkString("sample");
-        out.writeArrayHeader(preview.sample().size());
-        preview.sample().forEach(stream -> out.writeBulkString(stream.utf8()));
-        out.writeBulkString("complete");
-        out.writeBoolean(preview.isComplete());
+        out.writeArray(preview.sample(), stream -> out.writeBulkString(stream.utf8()));
+        out.writeField("complete", preview.isComplete());
     }
 }

@@ -165,11 +165,8 @@ final class SetDeadlineCommand implements ServerCommand {
     private static void reply(Appended appended, boolean isRelative, long millis, RespWriter out) {
         AppendedEvent record = appended.events().getFirst();
         out.writeMapHeader(3);
-        out.writeBulkString("stream_id");
-        out.writeBulkString(Deadline.streamOf(record.streamId()).utf8());
-        out.writeBulkString("event_id");
-        out.writeBulkString(Deadline.pairedId(record.id()).toString());
-        out.writeBulkString("due");
-        out.writeInteger(isRelative ? record.timestampMillis() + millis : millis);
+        out.writeField("stream_id", Deadline.streamOf(record.streamId()).utf8());
+        out.writeField("event_id", Deadline.pairedId(record.id()).toString());
+        out.writeField("due", isRelative ? record.timestampMillis() + millis : millis);
     }
 }

@@ -45,17 +45,13 @@ final class StreamBoundsCommand implements ServerCommand {
                                     .latestMillis()
                             : TrimTombstoneMetadata.UNKNOWN;
             out.writeMapHeader(withTrimmed ? 5 : 4);
-            out.writeBulkString("begins");
-            out.writeInteger(versions.generationStart());
-            out.writeBulkString("first_version");
-            out.writeIntegerOrNull(versions.first());
-            out.writeBulkString("last_version");
-            out.writeIntegerOrNull(versions.last());
-            out.writeBulkString("can_expire");
-            out.writeBoolean(context.node().features().contains(FormatFeatures.EXPIRED));
+            out.writeField("begins", versions.generationStart());
+            out.writeFieldOrNull("first_version", versions.first());
+            out.writeFieldOrNull("last_version", versions.last());
+            out.writeField(
+                    "can_expire", context.node().features().contains(FormatFeatures.EXPIRED));
             if (withTrimmed) {
-                out.writeBulkString("latest_trimmed_time");
-                out.writeIntegerOrNull(trimmedMillis);
+                out.writeFieldOrNull("latest_trimmed_time", trimmedMillis);
             }
         }
     }

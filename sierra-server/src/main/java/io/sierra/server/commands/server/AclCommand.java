@@ -133,14 +133,10 @@ final class AclCommand extends EventLoopCommand {
         out.writeBulkString("flags");
         out.writeSetHeader(flags.size());
         flags.forEach(out::writeBulkString);
-        out.writeBulkString("passwords");
-        out.writeBulkStringArray(user.passwordHashes());
-        out.writeBulkString("commands");
-        out.writeBulkString(user.commandAclRules());
-        out.writeBulkString("keys");
-        out.writeBulkString(user.streamAclRules());
-        out.writeBulkString("channels");
-        out.writeBulkString(user.channelAclRules());
+        out.writeField("passwords", user.passwordHashes());
+        out.writeField("commands", user.commandAclRules());
+        out.writeField("keys", user.streamAclRules());
+        out.writeField("channels", user.channelAclRules());
         out.writeBulkString("selectors");
         out.writeArrayHeader(0);
     }

@@ -179,10 +179,8 @@ final class BackupCutCommand extends EventLoopCommand {
 
     private static void writeLoss(LostEventRange loss, RespWriter out) {
         out.writeMapHeader(3);
-        out.writeBulkString("start");
-        out.writeInteger(loss.firstSequence());
-        out.writeBulkString("end");
-        out.writeInteger(loss.endSequence());
+        out.writeField("start", loss.firstSequence());
+        out.writeField("end", loss.endSequence());
         out.writeBulkString("versions");
         out.writeArrayHeader(3 * loss.versions().size());
         for (LostEntries.Versions lost : loss.versions()) {
@@ -222,27 +220,22 @@ final class BackupCutCommand extends EventLoopCommand {
         }
         return () -> {
             RespWriter out = client.replyWriter();
-            out.writeArrayHeader(pairs.size());
-            pairs.forEach(out::writeInteger);
+            out.writeArray(pairs, out::writeInteger);
         };
     }
 
     private static void write(ExpiredRange expired, RespWriter out) {
         out.writeMapHeader(3);
-        out.writeBulkString("end");
-        out.writeInteger(expired.endSequence());
-        out.writeBulkString("lost");
-        out.writeInteger(expired.lostSequence());
+        out.writeField("end", expired.endSequence());
+        out.writeField("lost", expired.lostSequence());
         out.writeBulkString("last_versions");
         out.writeArrayHeader(expired.lastVersions().size());
         for (ExpiredRange.LastVersion last : expired.lastVersions()) {
             out.writeMapHeader(3);
-            out.writeBulkString("sequence");
-            out.writeInteger(last.sequence());
-            out.writeBulkString("stream_hash");
-            out.writeBulkString(new UUID(last.stream().high(), last.stream().low()).toString());
-            out.writeBulkString("version");
-            out.writeInteger(last.version());
+            out.writeField("sequence", last.sequence());
+            out.writeField(
+                    "stream_hash", new UUID(last.stream().high(), last.stream().low()).toString());
+            out.writeField("version", last.version());
         }
     }
 
@@ -282,29 +275,19 @@ final class BackupCutCommand extends EventLoopCommand {
         features.remove(FormatFeatures.COMPRESSED); // the backup tool writes plain segments
         out.writeMapHeader(
                 (features.isEmpty() ? 5 : 6) + ids.size() + (addsTime ? 1 : 0) + restore.count());
-        out.writeBulkString(features.isEmpty() ? "store_id" : "store");
-        out.writeBulkString(snapshot.storeId().toString());
+        out.writeField(features.isEmpty() ? "store_id" : "store", snapshot.storeId().toString());
         if (!features.isEmpty()) {
-            out.writeBulkString("features");
-            out.writeBulkStringArray(features);
+            out.writeField("features", features);
         }
-        out.writeBulkString("segment_size_bytes");
-        out.writeInteger(snapshot.segmentSizeBytes());
-        out.writeBulkString("num_buckets");
-        out.writeInteger(client.node().partitioning().bucketCount());
-        out.writeBulkString("one_instant");
-        out.writeBoolean(snapshot.isOfOneInstant());
+        out.writeField("segment_size_bytes", snapshot.segmentSizeBytes());
+        out.writeField("num_buckets", client.node().partitioning().bucketCount());
+        out.writeField("one_instant", snapshot.isOfOneInstant());
         out.writeBulkString("ends");
-        out.writeArrayHeader(snapshot.ends().size());
-        snapshot.ends().forEach(out::writeInteger);
-        ids.forEach((name, id) -> {
-            out.writeBulkString(name);
-            out.writeBulkString(id.toString());
-        });
+        out.writeArray(snapshot.ends(), out::writeInteger);
+        ids.forEach((name, id) -> out.writeField(name, id.toString()));
         restore.write(out);
         if (addsTime) {
-            out.writeBulkString("time");
-            out.writeInteger(Instant.now().toEpochMilli());
+            out.writeField("time", Instant.now().toEpochMilli());
         }
     }
 }

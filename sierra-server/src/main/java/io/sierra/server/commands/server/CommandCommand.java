@@ -49,8 +49,7 @@ final class CommandCommand extends EventLoopCommand {
         if (keys.isEmpty()) {
             throw new CommandRejectedException("ERR The command has no key arguments");
         }
-        client.replyWriter().writeArrayHeader(keys.size());
-        keys.forEach(client.replyWriter()::writeBulkString);
+        client.replyWriter().writeArray(keys, client.replyWriter()::writeBulkString);
     }
 
     private static List<String> names(Arguments request) {

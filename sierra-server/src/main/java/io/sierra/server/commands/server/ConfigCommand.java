@@ -58,10 +58,7 @@ final class ConfigCommand extends EventLoopCommand {
         }
         RespWriter out = client.replyWriter();
         out.writeMapHeader(found.size());
-        found.forEach((name, value) -> {
-            out.writeBulkString(name);
-            out.writeBulkString(value);
-        });
+        found.forEach(out::writeField);
     }
 
     /** Applies all settings in the request, or none if any is invalid. */

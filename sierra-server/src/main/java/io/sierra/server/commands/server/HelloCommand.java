@@ -107,31 +107,20 @@ final class HelloCommand extends EventLoopCommand {
         RespWriter out = client.replyWriter();
         Cluster cluster = client.node().cluster();
         out.writeMapHeader(cluster == null ? 9 : 12);
-        out.writeBulkString("server");
-        out.writeBulkString("sierradb");
-        out.writeBulkString("version");
-        out.writeBulkString(ServerFacts.WIRE_VERSION);
-        out.writeBulkString("proto");
-        out.writeInteger(session.version().number());
-        out.writeBulkString("id");
-        out.writeInteger(session.id());
-        out.writeBulkString("mode");
-        out.writeBulkString("standalone");
-        out.writeBulkString("role");
-        out.writeBulkString("master");
+        out.writeField("server", "sierradb");
+        out.writeField("version", ServerFacts.WIRE_VERSION);
+        out.writeField("proto", session.version().number());
+        out.writeField("id", session.id());
+        out.writeField("mode", "standalone");
+        out.writeField("role", "master");
         out.writeBulkString("modules");
         out.writeArrayHeader(0);
-        out.writeBulkString("peer_id");
-        out.writeBulkString(client.connectionServices().options().peerId());
-        out.writeBulkString("num_partitions");
-        out.writeInteger(client.node().partitioning().partitionCount());
+        out.writeField("peer_id", client.connectionServices().options().peerId());
+        out.writeField("num_partitions", client.node().partitioning().partitionCount());
         if (cluster != null) {
-            out.writeBulkString("node");
-            out.writeInteger(cluster.nodeIndex());
-            out.writeBulkString("cluster_id");
-            out.writeBulkString(clusterIdOf(client.node()));
-            out.writeBulkString("reads");
-            out.writeBulkString(session.readsLocally() ? "local" : "current");
+            out.writeField("node", cluster.nodeIndex());
+            out.writeField("cluster_id", clusterIdOf(client.node()));
+            out.writeField("reads", session.readsLocally() ? "local" : "current");
         }
     }
 

@@ -42,19 +42,14 @@ final class InfoCommand extends EventLoopCommand {
     /** Writes zeros, for tools that expect this reply. This server uses only the page cache. */
     private static void cache(RespWriter out) {
         out.writeMapHeader(8);
-        entry("hits", 0, out);
-        entry("misses", 0, out);
+        out.writeField("hits", 0);
+        out.writeField("misses", 0);
         out.writeBulkString("hit_ratio");
         out.writeDouble(0);
-        entry("entries", 0, out);
-        entry("memory_bytes", 0, out);
-        entry("max_bytes", 0, out);
-        entry("block_size_bytes", BLOCK_SIZE_BYTES, out);
-        entry("evictions", 0, out);
-    }
-
-    private static void entry(String key, long value, RespWriter out) {
-        out.writeBulkString(key);
-        out.writeInteger(value);
+        out.writeField("entries", 0);
+        out.writeField("memory_bytes", 0);
+        out.writeField("max_bytes", 0);
+        out.writeField("block_size_bytes", BLOCK_SIZE_BYTES);
+        out.writeField("evictions", 0);
     }
 }

@@ -45,8 +45,7 @@ final class LatencyCommand extends EventLoopCommand {
         wanted.forEach((name, latencies) -> {
             out.writeBulkString(name);
             out.writeMapHeader(2);
-            out.writeBulkString("calls");
-            out.writeInteger(latencies.calls());
+            out.writeField("calls", latencies.calls());
             out.writeBulkString("histogram_usec");
             out.writeMapHeader(latencies.upToMicros().size());
             latencies

@@ -67,16 +67,13 @@ final class PartitionRecoveryCommand extends EventLoopCommand {
     }
 
     private static void reply(List<QuorumRecoveryOutcome> outcomes, CommandDispatcher client) {
-        var out = client.connection().replyWriter();
+        var out = client.replyWriter();
         out.writeArrayHeader(outcomes.size());
         for (QuorumRecoveryOutcome outcome : outcomes) {
             out.writeMapHeader(3);
-            out.writeBulkString("partition_id");
-            out.writeInteger(outcome.partitionId());
-            out.writeBulkString("action");
-            out.writeBulkString(outcome.action().name().toLowerCase(Locale.ROOT));
-            out.writeBulkString("detail");
-            out.writeBulkString(outcome.detail());
+            out.writeField("partition_id", outcome.partitionId());
+            out.writeField("action", outcome.action().name().toLowerCase(Locale.ROOT));
+            out.writeField("detail", outcome.detail());
         }
     }
 }

@@ -117,18 +117,12 @@ final class ResizeCommand extends EventLoopCommand {
         return () -> {
             RespWriter out = client.replyWriter();
             out.writeArrayHeader(2 * PLAN_FIELDS);
-            out.writeBulkString("replicas");
-            out.writeInteger(moves.replicas());
-            out.writeBulkString("bytes");
-            out.writeInteger(moves.bytes());
-            out.writeBulkString("nodes");
-            out.writeBulkString(nodes);
-            out.writeBulkString("replication_factor");
-            out.writeInteger(plan.step().replicationFactor());
-            out.writeBulkString("survives_zone_loss");
-            out.writeBulkString(ZoneFailureTolerance.describe(plan.step()));
-            out.writeBulkString("cells");
-            out.writeBulkString(ClusterInfoSection.formatCells(plan.step().effectiveCells()));
+            out.writeField("replicas", moves.replicas());
+            out.writeField("bytes", moves.bytes());
+            out.writeField("nodes", nodes);
+            out.writeField("replication_factor", plan.step().replicationFactor());
+            out.writeField("survives_zone_loss", ZoneFailureTolerance.describe(plan.step()));
+            out.writeField("cells", ClusterInfoSection.formatCells(plan.step().effectiveCells()));
         };
     }
 }

@@ -45,16 +45,11 @@ final class RestoreStateCommand extends EventLoopCommand {
     private static void write(RestoreState state, RespWriter out) {
         RestoreOrigin origin = state.origin();
         out.writeMapHeader(FIELDS);
-        out.writeBulkString("restored_at");
-        out.writeInteger(origin == null ? 0 : origin.restoredAtMillis());
-        out.writeBulkString("recovery_point");
-        out.writeInteger(origin == null ? 0 : origin.recoveryPointMillis());
-        out.writeBulkString("awaits_replicas");
-        out.writeBoolean(state.awaitsReplicas());
-        out.writeBulkString("holds_deadlines");
-        out.writeBoolean(state.areOldDeadlinesPaused());
-        out.writeBulkString("sealed");
-        out.writeBoolean(state.isSealed());
+        out.writeField("restored_at", origin == null ? 0 : origin.restoredAtMillis());
+        out.writeField("recovery_point", origin == null ? 0 : origin.recoveryPointMillis());
+        out.writeField("awaits_replicas", state.awaitsReplicas());
+        out.writeField("holds_deadlines", state.areOldDeadlinesPaused());
+        out.writeField("sealed", state.isSealed());
     }
 
     private static void change(

@@ -49,26 +49,20 @@ record RestoreStatusFields(
 
     void write(RespWriter out) {
         if (isDrill) {
-            out.writeBulkString("drill");
-            out.writeBoolean(true);
+            out.writeField("drill", true);
         }
         if (drillTime.isPresent()) {
-            out.writeBulkString("drill_time");
-            out.writeInteger(drillTime.get().toEpochMilli());
+            out.writeField("drill_time", drillTime.get().toEpochMilli());
         }
         if (isAsItWas) {
-            out.writeBulkString("as_it_was");
-            out.writeBoolean(true);
+            out.writeField("as_it_was", true);
         }
         if (chain.isPresent()) {
             out.writeBulkString("origin");
             out.writeMapHeader(3);
-            out.writeBulkString("history");
-            out.writeBulkString(chain.get().history().toString());
-            out.writeBulkString("base");
-            out.writeBulkString(chain.get().baseId());
-            out.writeBulkString("last_delta");
-            out.writeInteger(chain.get().lastDelta());
+            out.writeField("history", chain.get().history().toString());
+            out.writeField("base", chain.get().baseId());
+            out.writeField("last_delta", chain.get().lastDelta());
         }
     }
 }

@@ -138,8 +138,7 @@ final class AutoClaimCommand extends AbstractStreamGroupCommand {
                 out.writeArrayHeader(3);
                 out.writeBulkString(cursor == null ? EntryId.MIN.toString() : cursor.id());
                 entries.write(round.groups(), args.group(), reply, out);
-                out.writeArrayHeader(entries.deleted().size());
-                entries.deleted().forEach(entry -> out.writeBulkString(entry.id()));
+                out.writeArray(entries.deleted(), entry -> out.writeBulkString(entry.id()));
             });
         }
     }

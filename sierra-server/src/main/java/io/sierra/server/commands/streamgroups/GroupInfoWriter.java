@@ -33,9 +33,9 @@ final class GroupInfoWriter {
         for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
             StreamGroup group = named.getValue();
             out.writeMapHeader(6);
-            text("name", named.getKey(), out);
-            number("consumers", group.consumers().size(), out);
-            number("pending", group.pending().size(), out);
+            out.writeField("name", named.getKey());
+            out.writeField("consumers", group.consumers().size());
+            out.writeField("pending", group.pending().size());
             position(groups, group, out);
         }
     }
@@ -54,13 +54,12 @@ final class GroupInfoWriter {
         for (Consumer consumer : group.consumers().values()) {
             long active = consumer.activeMillis();
             out.writeMapHeader(4);
-            text("name", consumer.name(), out);
-            number("pending", group.pending().entriesOf(consumer.name()).size(), out);
-            number("idle", Math.max(0, nowMillis - groups.lastSeenMillis(name, consumer)), out);
-            number(
+            out.writeField("name", consumer.name());
+            out.writeField("pending", group.pending().entriesOf(consumer.name()).size());
+            out.writeField("idle", Math.max(0, nowMillis - groups.lastSeenMillis(name, consumer)));
+            out.writeField(
                     "inactive",
-                    active == Consumer.NEVER ? active : Math.max(0, nowMillis - active),
-                    out);
+                    active == Consumer.NEVER ? active : Math.max(0, nowMillis - active));
         }
     }
 
@@ -78,10 +77,10 @@ final class GroupInfoWriter {
                             .sum();
             limit.addRow(named.getKey());
             out.writeMapHeader(8);
-            text("name", named.getKey(), out);
+            out.writeField("name", named.getKey());
             position(groups, group, out);
-            number("pel-count", all.size(), out);
-            number("nacked-count", all.size() - owned, out);
+            out.writeField("pel-count", all.size());
+            out.writeField("nacked-count", all.size() - owned);
             pending(all, count, /* withConsumers= */ true, limit, out);
             out.writeBulkString("consumers");
             out.writeArrayHeader(group.consumers().size());
@@ -89,10 +88,10 @@ final class GroupInfoWriter {
                 NavigableMap<Long, UnackedEntry> own = group.pending().entriesOf(consumer.name());
                 limit.addRow(consumer.name());
                 out.writeMapHeader(5);
-                text("name", consumer.name(), out);
-                number("seen-time", groups.lastSeenMillis(named.getKey(), consumer), out);
-                number("active-time", consumer.activeMillis(), out);
-                number("pel-count", own.size(), out);
+                out.writeField("name", consumer.name());
+                out.writeField("seen-time", groups.lastSeenMillis(named.getKey(), consumer));
+                out.writeField("active-time", consumer.activeMillis());
+                out.writeField("pel-count", own.size());
                 pending(own, count, /* withConsumers= */ false, limit, out);
             }
         }
@@ -103,7 +102,7 @@ final class GroupInfoWriter {
             throws IOException {
         GroupDeliveryPosition position = group.position();
         long lag = groups.lagOf(group);
-        text("last-delivered-id", position.last().id(), out);
+        out.writeField("last-delivered-id", position.last().id());
         out.writeBulkString("entries-read");
         if (position.entriesRead() == GroupDeliveryPosition.UNKNOWN) {
             out.writeNull();
@@ -113,7 +112,7 @@ final class GroupInfoWriter {
                 lag = Math.clamp(groups.stream().nextVersion() - position.entriesRead(), 0, lag);
             }
         }
-        number("lag", lag, out);
+        out.writeField("lag", lag);
     }
 
     private static void pending(
@@ -137,15 +136,5 @@ final class GroupInfoWriter {
             out.writeInteger(pending.consumer() == null ? 0 : pending.sinceMillis());
             out.writeInteger(pending.deliveries());
         }
-    }
-
-    private static void text(String name, String value, RespWriter out) {
-        out.writeBulkString(name);
-        out.writeBulkString(value);
-    }
-
-    private static void number(String name, long value, RespWriter out) {
-        out.writeBulkString(name);
-        out.writeInteger(value);
     }
 }

@@ -103,8 +103,7 @@ final class PendingCommand extends AbstractStreamGroupCommand {
             ReplySizeLimit limit = new ReplySizeLimit(round.groups(), "use a smaller count");
             shown.forEach(
                     pending -> limit.addRow(Objects.requireNonNullElse(pending.consumer(), "")));
-            out.writeArrayHeader(shown.size());
-            shown.forEach(pending -> write(pending, round.nowMillis(), out));
+            out.writeArray(shown, pending -> write(pending, round.nowMillis(), out));
         };
     }
 

@@ -164,16 +164,14 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
     private static void summary(ResolvedStream stream, ReadContext context, RespWriter out)
             throws IOException {
         EventReader reader = context.reader();
-        number("length", stream.eventCount(context), out);
-        number("radix-tree-keys", 1, out);
-        number("radix-tree-nodes", 2, out);
-        out.writeBulkString("last-generated-id");
-        out.writeBulkString(lastId(stream, reader));
-        out.writeBulkString("max-deleted-entry-id");
-        out.writeBulkString(NO_ID);
-        number("entries-added", stream.lastVersion() + 1, out);
-        out.writeBulkString("recorded-first-entry-id");
-        out.writeBulkString(
+        out.writeField("length", stream.eventCount(context));
+        out.writeField("radix-tree-keys", 1);
+        out.writeField("radix-tree-nodes", 2);
+        out.writeField("last-generated-id", lastId(stream, reader));
+        out.writeField("max-deleted-entry-id", NO_ID);
+        out.writeField("entries-added", stream.lastVersion() + 1);
+        out.writeField(
+                "recorded-first-entry-id",
                 stream.mapFirstEvent(
                                 ResolvedStream.OLDEST_FIRST, reader, RedisEntryReplies::entryId)
                         .orElse(NO_ID));
@@ -189,11 +187,6 @@ final class StreamInfoCommand implements ServerCommand.NonTransactional {
                 : new EntryIdResolver(reader, stream.id(), stream.key(), stream.watermark())
                         .lastId(stream.lastVersion())
                         .toString();
-    }
-
-    private static void number(String name, long value, RespWriter out) {
-        out.writeBulkString(name);
-        out.writeInteger(value);
     }
 
     private static void entry(

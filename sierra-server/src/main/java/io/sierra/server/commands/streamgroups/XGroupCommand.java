@@ -58,10 +58,7 @@ final class XGroupCommand extends AbstractStreamGroupCommand {
         words.requireArity();
         if (words.isHelp()) {
             List<String> lines = words.helpLines();
-            return new Request.Now(() -> {
-                client.replyWriter().writeArrayHeader(lines.size());
-                lines.forEach(line -> client.replyWriter().writeBulkString(line));
-            });
+            return new Request.Now(() -> client.replyWriter().writeBulkStringArray(lines));
         }
         if (words.takeKeyword("DESTROYALL")) {
             requireDestroyPermission(client);

@@ -46,7 +46,7 @@ final class AcknowledgeCommand implements ServerCommand {
                 client,
                 () -> {
                     long lastSkipped = member.reject(cursor, rejection);
-                    return () -> client.connection().replyWriter().writeInteger(lastSkipped);
+                    return () -> client.replyWriter().writeInteger(lastSkipped);
                 });
     }
 }

@@ -60,14 +60,10 @@ final class ConsumerGroupReplies {
 
     static void writeSettings(GroupSettings settings, RespWriter out) {
         out.writeMapHeader(4);
-        out.writeBulkString("filter_version");
-        out.writeInteger(settings.filterVersion());
-        out.writeKey(MEMBERS);
-        out.writeInteger(settings.liveMembers());
-        out.writeKey(MAX_DELIVERIES);
-        out.writeInteger(settings.maxDeliveries());
-        out.writeKey(BACKOFF);
-        out.writeInteger(settings.backoffMillis());
+        out.writeField("filter_version", settings.filterVersion());
+        out.writeField(MEMBERS, settings.liveMembers());
+        out.writeField(MAX_DELIVERIES, settings.maxDeliveries());
+        out.writeField(BACKOFF, settings.backoffMillis());
     }
 
     /** Replies with a page of one group's parked and delayed streams. */
@@ -104,7 +100,7 @@ final class ConsumerGroupReplies {
                                     .groups()
                                     .admin()
                                     .failedStreams(name, isVisible, after, size);
-                    return () -> write(page, client.connection().replyWriter());
+                    return () -> write(page, client.replyWriter());
                 });
     }
 
@@ -128,8 +124,7 @@ final class ConsumerGroupReplies {
     private static void write(GroupProblemReport.Page page, RespWriter out) {
         out.writeMapHeader(2);
         out.writeKey(SET_ASIDE);
-        out.writeArrayHeader(page.streams().size());
-        page.streams().forEach(event -> write(event, out));
+        out.writeArray(page.streams(), event -> write(event, out));
         out.writeBulkString("next");
         if (page.next() == null) {
             out.writeNull();
@@ -191,8 +186,9 @@ final class ConsumerGroupReplies {
             if (isVisible.test(stream)) {
                 reply.add(out -> {
                     out.writeMapHeader(2);
-                    out.writeBulkString("processor");
-                    out.writeBulkString(stream.substring(SystemStreamKind.PROCESSOR.id().length()));
+                    out.writeField(
+                            "processor",
+                            stream.substring(SystemStreamKind.PROCESSOR.id().length()));
                     write(processor.getValue(), out);
                 });
             }
@@ -222,8 +218,7 @@ final class ConsumerGroupReplies {
                         + (timeout == null ? 0 : 1)
                         + (maxDeliveries == 0 ? 0 : 1)
                         + (parked.isEmpty() ? 0 : 3));
-        out.writeKey(GROUP);
-        out.writeBulkString(status.name());
+        out.writeField(GROUP, status.name());
         out.writeKey(LAG);
         if (isLagKnown) {
             out.writeInteger(status.lag());
@@ -237,43 +232,35 @@ final class ConsumerGroupReplies {
         }
         if (!unreadable.isEmpty()) {
             out.writeKey(UNREADABLE);
-            out.writeArrayHeader(unreadable.size());
-            unreadable.forEach(out::writeInteger);
+            out.writeArray(unreadable, out::writeInteger);
         }
         if (timeout != null) {
             out.writeKey(LAST_TIMEOUT);
             write(timeout.client(), timeout.atMillis(), out);
         }
         if (maxDeliveries > 0) {
-            out.writeKey(MAX_DELIVERIES);
-            out.writeInteger(maxDeliveries);
+            out.writeField(MAX_DELIVERIES, maxDeliveries);
         }
         if (!parked.isEmpty()) {
             out.writeKey(SET_ASIDE);
-            out.writeArrayHeader(parked.size());
-            parked.forEach(event -> write(event, out));
+            out.writeArray(parked, event -> write(event, out));
         }
         if (!pauses.isEmpty()) {
             out.writeKey(PAUSES);
-            out.writeArrayHeader(pauses.size());
-            pauses.forEach(event -> write(event, out));
+            out.writeArray(pauses, event -> write(event, out));
         }
         out.writeKey(FILTER);
         write(status.group().filter(), report, out);
-        out.writeKey(BACKOFF);
-        out.writeInteger(report.backoffMillis());
+        out.writeField(BACKOFF, report.backoffMillis());
         if (!parked.isEmpty()) {
-            out.writeBulkString("parked_streams");
-            out.writeInteger(report.counts().parked());
-            out.writeBulkString("delayed_streams");
-            out.writeInteger(report.counts().delayed());
+            out.writeField("parked_streams", report.counts().parked());
+            out.writeField("delayed_streams", report.counts().delayed());
         }
         if (rewind != null) {
             write(rewind, out);
         }
         if (retrying > 0) {
-            out.writeBulkString("retrying_streams");
-            out.writeInteger(retrying);
+            out.writeField("retrying_streams", retrying);
         }
     }
 
@@ -283,30 +270,22 @@ final class ConsumerGroupReplies {
         rewind.rewound()
                 .forEach((id, next) -> {
                     out.writeMapHeader(3);
-                    out.writeBulkString("partition_id");
-                    out.writeInteger(id);
-                    out.writeBulkString("next");
-                    out.writeInteger(next);
-                    out.writeKey(TIME);
-                    out.writeInteger(rewind.millis());
+                    out.writeField("partition_id", id);
+                    out.writeField("next", next);
+                    out.writeField(TIME, rewind.millis());
                 });
     }
 
     private static void write(GroupFilter filter, GroupProblemReport report, RespWriter out) {
         out.writeMapHeader(report.rolledBackFrom() == 0 ? 4 : 5);
-        out.writeBulkString("names");
-        out.writeBulkStringArray(filter.names());
+        out.writeField("names", filter.names());
         List<String> prefixes =
                 filter.streamPrefix().isEmpty() ? List.of() : filter.prefixes().each();
-        out.writeBulkString("stream_prefixes");
-        out.writeBulkStringArray(prefixes);
-        out.writeBulkString("erasures");
-        out.writeBoolean(report.filter().hasErasures());
-        out.writeBulkString("version");
-        out.writeInteger(report.filter().version());
+        out.writeField("stream_prefixes", prefixes);
+        out.writeField("erasures", report.filter().hasErasures());
+        out.writeField("version", report.filter().version());
         if (report.rolledBackFrom() != 0) {
-            out.writeBulkString("rolled_back_from");
-            out.writeInteger(report.rolledBackFrom());
+            out.writeField("rolled_back_from", report.rolledBackFrom());
         }
     }
 
@@ -333,11 +312,10 @@ final class ConsumerGroupReplies {
         fields.values().removeIf(Objects::isNull);
         out.writeMapHeader(fields.size());
         fields.forEach((key, value) -> {
-            out.writeBulkString(key);
             if (value instanceof Number number) {
-                out.writeInteger(number.longValue());
+                out.writeField(key, number.longValue());
             } else {
-                out.writeBulkString(String.valueOf(value));
+                out.writeField(key, String.valueOf(value));
             }
         });
     }
@@ -345,12 +323,9 @@ final class ConsumerGroupReplies {
     private static void write(MemberState member, int partitions, RespWriter out) {
         MemberStall stall = member.stall();
         out.writeMapHeader(stall == null ? 3 : 4);
-        out.writeKey(NAME);
-        out.writeBulkString(member.name());
-        out.writeKey(NODE);
-        out.writeInteger(member.node());
-        out.writeKey(PARTITIONS);
-        out.writeInteger(partitions);
+        out.writeField(NAME, member.name());
+        out.writeField(NODE, member.node());
+        out.writeField(PARTITIONS, partitions);
         if (stall != null) {
             out.writeKey(HANG);
             write(stall.client(), stall.sinceMillis(), out);
@@ -359,9 +334,7 @@ final class ConsumerGroupReplies {
 
     private static void write(String client, long millis, RespWriter out) {
         out.writeMapHeader(2);
-        out.writeKey(CLIENT);
-        out.writeBulkString(client);
-        out.writeKey(TIME);
-        out.writeInteger(millis);
+        out.writeField(CLIENT, client);
+        out.writeField(TIME, millis);
     }
 }

@@ -51,8 +51,7 @@ final class GroupCommand implements ServerCommand.NonTransactional {
                     groups -> {
                         GroupSettings settings = groups.settingsOf(name);
                         return () ->
-                                ConsumerGroupReplies.writeSettings(
-                                        settings, client.connection().replyWriter());
+                                ConsumerGroupReplies.writeSettings(settings, client.replyWriter());
                     };
             return request(name, work, client);
         }
@@ -77,8 +76,7 @@ final class GroupCommand implements ServerCommand.NonTransactional {
             BlockingOperation work =
                     groups -> {
                         boolean isMember = groups.extendAckDeadline(name, consumer, millis);
-                        return () ->
-                                client.connection().replyWriter().writeInteger(isMember ? 1 : 0);
+                        return () -> client.replyWriter().writeInteger(isMember ? 1 : 0);
                     };
             return request(name, work, client);
         }
@@ -96,7 +94,7 @@ final class GroupCommand implements ServerCommand.NonTransactional {
                                 stream != null && version != null
                                         ? groups.skipParkedEvent(name, stream, version)
                                         : groups.redeliverParked(name, stream, skips);
-                        return () -> client.connection().replyWriter().writeInteger(count);
+                        return () -> client.replyWriter().writeInteger(count);
                     };
             return request(name, work, client);
         }

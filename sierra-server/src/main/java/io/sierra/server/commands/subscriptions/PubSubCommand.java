@@ -42,8 +42,7 @@ final class PubSubCommand extends EventLoopCommand {
                         .filter(name -> pattern.matches(name.array(), name.capacity()))
                         .toList();
         RespWriter out = client.replyWriter();
-        out.writeArrayHeader(matching.size());
-        matching.forEach(name -> out.writeBulkString(name.array()));
+        out.writeArray(matching, name -> out.writeBulkString(name.array()));
     }
 
     /** {@code NUMSUB [channel …]}: returns the number of subscribers of each channel. */

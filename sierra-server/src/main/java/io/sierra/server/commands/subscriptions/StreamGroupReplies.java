@@ -46,8 +46,7 @@ final class StreamGroupReplies {
                     List<Shown> groups = overview.listAll(isVisible, maxIds);
                     return () -> {
                         RespWriter out = client.replyWriter();
-                        out.writeArrayHeader(groups.size());
-                        groups.forEach(group -> write(group, out));
+                        out.writeArray(groups, group -> write(group, out));
                     };
                 });
     }
@@ -65,18 +64,12 @@ final class StreamGroupReplies {
         out.writeMapHeader(7);
         out.writeKey(STREAM_ID);
         out.writeBulkString(status.stream().utf8());
-        out.writeKey(GROUP);
-        out.writeBulkString(status.group());
-        out.writeKey(LAG);
-        out.writeInteger(status.lag());
-        out.writeKey(PENDING);
-        out.writeInteger(status.pending());
-        out.writeKey(CONSUMERS);
-        out.writeInteger(status.consumers());
-        out.writeKey(SET_ASIDE);
-        out.writeInteger(status.setAside());
+        out.writeField(GROUP, status.group());
+        out.writeField(LAG, status.lag());
+        out.writeField(PENDING, status.pending());
+        out.writeField(CONSUMERS, status.consumers());
+        out.writeField(SET_ASIDE, status.setAside());
         out.writeKey(SET_ASIDE_IDS);
-        out.writeArrayHeader(group.setAside().size());
-        group.setAside().forEach(entry -> out.writeBulkString(entry.id()));
+        out.writeArray(group.setAside(), entry -> out.writeBulkString(entry.id()));
     }
 }

@@ -176,8 +176,7 @@ final class SubscriptionsCommand extends EventLoopCommand {
             FeedConsumerStatus poller, boolean hasProgress, long nowNanos, RespWriter out) {
         out.writeMapHeader((hasProgress ? 12 : 6) + (poller.group() == null ? 0 : 1));
         writeIdentity(poller.id(), poller.origin(), poller.name(), poller.group(), out);
-        out.writeKey(IDLE_MS);
-        out.writeInteger(TimeUnit.NANOSECONDS.toMillis(poller.idleNanos(nowNanos)));
+        out.writeField(IDLE_MS, TimeUnit.NANOSECONDS.toMillis(poller.idleNanos(nowNanos)));
     }
 
     private static SubscriptionStatus entry(ClientSubscription subscription) {
@@ -218,17 +217,12 @@ final class SubscriptionsCommand extends EventLoopCommand {
             RespWriter out) {
         out.writeKey(SUBSCRIPTION_ID);
         out.writeUuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
-        out.writeKey(CLIENT_ID);
-        out.writeInteger(origin.clientId());
-        out.writeKey(ADDRESS);
-        out.writeBulkString(origin.address());
-        out.writeKey(NAME);
-        out.writeBulkString(name);
-        out.writeKey(USER);
-        out.writeBulkString(origin.user());
+        out.writeField(CLIENT_ID, origin.clientId());
+        out.writeField(ADDRESS, origin.address());
+        out.writeField(NAME, name);
+        out.writeField(USER, origin.user());
         if (group != null) {
-            out.writeKey(GROUP);
-            out.writeBulkString(group);
+            out.writeField(GROUP, group);
         }
     }
 
@@ -238,14 +232,11 @@ final class SubscriptionsCommand extends EventLoopCommand {
             int maxPositions,
             RespWriter out) {
         boolean areStreams = progress.positions().stream().anyMatch(item -> item.stream() != null);
-        out.writeKey(areStreams ? STREAMS : PARTITIONS);
-        out.writeInteger(progress.positions().size());
-        out.writeKey(SENT);
-        out.writeInteger(progress.sentEvents());
-        out.writeKey(ACKNOWLEDGED);
-        out.writeInteger(progress.acknowledgedEvents());
+        out.writeField(areStreams ? STREAMS : PARTITIONS, progress.positions().size());
+        out.writeField(SENT, progress.sentEvents());
+        out.writeField(ACKNOWLEDGED, progress.acknowledgedEvents());
         out.writeKey(WINDOW);
-        writeIf(progress.window() != Long.MAX_VALUE, progress.window(), out);
+        out.writeIntegerIf(progress.window() != Long.MAX_VALUE, progress.window());
         out.writeKey(LAG);
         lag.apply(progress).ifPresentOrElse(out::writeInteger, out::writeNull);
         out.writeKey(POSITIONS);
@@ -254,31 +245,20 @@ final class SubscriptionsCommand extends EventLoopCommand {
                         .sorted(Comparator.comparingLong(Position::lag).reversed())
                         .limit(maxPositions)
                         .toList();
-        out.writeArrayHeader(shown.size());
-        shown.forEach(position -> write(position, out));
+        out.writeArray(shown, position -> write(position, out));
     }
 
     private static void write(Position position, RespWriter out) {
         StreamId stream = position.stream();
         out.writeMapHeader(3);
         if (stream == null) {
-            out.writeKey(PARTITION_ID);
-            out.writeInteger(position.partitionId());
+            out.writeField(PARTITION_ID, position.partitionId());
         } else {
             out.writeKey(STREAM_ID);
             out.writeBulkString(stream.utf8());
         }
         out.writeKey(NEXT);
-        writeIf(position.next() != Position.UNKNOWN, position.next(), out);
-        out.writeKey(END);
-        out.writeInteger(position.end());
-    }
-
-    private static void writeIf(boolean isKnown, long value, RespWriter out) {
-        if (isKnown) {
-            out.writeInteger(value);
-        } else {
-            out.writeNull();
-        }
+        out.writeIntegerIf(position.next() != Position.UNKNOWN, position.next());
+        out.writeField(END, position.end());
     }
 }
