@@ -1,6 +1,7 @@
 package io.sierra.server.resp;
 
 import io.sierra.protocol.reply.Failure;
+import org.jspecify.annotations.Nullable;
 
 /** Rejects a request with an error reply. The request has had no effect. */
 public final class CommandRejectedException extends RuntimeException {
@@ -22,6 +23,18 @@ public final class CommandRejectedException extends RuntimeException {
 
     public CommandRejectedException(Failure failure) {
         this(ErrorReplies.of(failure));
+    }
+
+    public static void throwIfPresent(@Nullable Failure failure) {
+        if (failure != null) {
+            throw new CommandRejectedException(failure);
+        }
+    }
+
+    public static void throwIfPresent(@Nullable String text) {
+        if (text != null) {
+            throw new CommandRejectedException(text);
+        }
     }
 
     public String errorReply() {

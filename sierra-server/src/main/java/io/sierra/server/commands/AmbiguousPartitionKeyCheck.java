@@ -91,9 +91,6 @@ final class AmbiguousPartitionKeyCheck implements AsyncRequestPrecheck {
 
     @Override
     public void requirePassed() {
-        String error = rejection;
-        if (error != null) {
-            throw new CommandRejectedException(error);
-        }
+        CommandRejectedException.throwIfPresent(rejection);
     }
 }

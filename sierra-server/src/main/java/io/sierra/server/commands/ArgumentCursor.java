@@ -245,9 +245,23 @@ public final class ArgumentCursor {
         return found;
     }
 
+    public void requireKeyword(String keyword, String expected) {
+        if (!takeKeyword(keyword)) {
+            throw unexpectedArgumentError(expected);
+        }
+    }
+
     /** Consumes an optional string, which may be binary. */
     public byte @Nullable [] takeBytes() {
         return isText() ? request.bytes(position++) : null;
+    }
+
+    /** Consumes a required string, which errors describe as {@code expected}. */
+    public byte[] takeBytes(String expected) {
+        if (!isText()) {
+            throw unexpectedArgumentError(expected);
+        }
+        return request.bytes(position++);
     }
 
     /** Consumes a required UTF-8 string, which errors describe as {@code expected}. */
@@ -376,10 +390,7 @@ public final class ArgumentCursor {
         }
         PartitionKey ofTag = isText() ? HashTagParser.parse(request.bytes(position)) : null;
         if (ofTag != null) {
-            Failure problem = HashTagParser.checkTagsSupported(keyRule);
-            if (problem != null) {
-                throw new CommandRejectedException(problem);
-            }
+            CommandRejectedException.throwIfPresent(HashTagParser.checkTagsSupported(keyRule));
             position++;
         }
         return ofTag;
@@ -399,10 +410,8 @@ public final class ArgumentCursor {
 
     /** Returns the client's validated partition key or, if that is null, the stream's default. */
     public PartitionKey resolvePartitionKey(StreamId streamId, @Nullable PartitionKey explicitKey) {
-        Failure problem = PartitionKeyResolver.validate(keyRule, streamId, explicitKey);
-        if (problem != null) {
-            throw new CommandRejectedException(problem);
-        }
+        CommandRejectedException.throwIfPresent(
+                PartitionKeyResolver.validate(keyRule, streamId, explicitKey));
         return PartitionKeyResolver.resolve(keyRule, streamId, explicitKey);
     }
 

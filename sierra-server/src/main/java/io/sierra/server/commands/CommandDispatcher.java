@@ -191,10 +191,7 @@ public final class CommandDispatcher implements RequestHandler {
     }
 
     private CommandEntry commandOf(Arguments request) {
-        String rejection = request.rejection();
-        if (rejection != null) {
-            throw new CommandRejectedException(rejection);
-        }
+        CommandRejectedException.throwIfPresent(request.rejection());
         if (!request.kind(0).canBeCommandName()) {
             throw new CommandRejectedException("INVALIDARG invalid type for command name");
         }
@@ -211,9 +208,7 @@ public final class CommandDispatcher implements RequestHandler {
             long bytes = connection.lastRequestBytes();
             Failure noMemory =
                     connection.reserveMemory((MEMORY_FACTOR - 1) * bytes, MEMORY_FACTOR * bytes);
-            if (noMemory != null) {
-                throw new CommandRejectedException(noMemory);
-            }
+            CommandRejectedException.throwIfPresent(noMemory);
         }
     }
 
@@ -245,10 +240,7 @@ public final class CommandDispatcher implements RequestHandler {
             permissions().requireReadable(request);
         }
         if (request instanceof Request.Append(var write, _)) {
-            String rejection = permissions().authorizationError(write);
-            if (rejection != null) {
-                throw new CommandRejectedException(rejection);
-            }
+            CommandRejectedException.throwIfPresent(permissions().authorizationError(write));
             if (finished != null) {
                 finished.requirePassed();
             } else if (defersForKeyCheck(write, words)) {
@@ -477,9 +469,7 @@ public final class CommandDispatcher implements RequestHandler {
         }
         Failure rejection =
                 connection.submitRead(command, read, stored == null ? null : stored.all());
-        if (rejection != null) {
-            throw new CommandRejectedException(rejection);
-        }
+        CommandRejectedException.throwIfPresent(rejection);
         deferReply();
     }
 

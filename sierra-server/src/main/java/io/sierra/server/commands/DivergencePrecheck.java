@@ -50,8 +50,6 @@ final class DivergencePrecheck implements AsyncRequestPrecheck {
 
     @Override
     public void requirePassed() {
-        if (error != null) {
-            throw new CommandRejectedException(error);
-        }
+        CommandRejectedException.throwIfPresent(error);
     }
 }

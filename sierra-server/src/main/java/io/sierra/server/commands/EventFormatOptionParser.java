@@ -43,9 +43,7 @@ public final class EventFormatOptionParser {
     /** Like {@link #takeFields}, for the keyword {@code FORMAT}. */
     public static EventReplyFormat takeFormat(ArgumentCursor words, EventReplyFormat earlier) {
         ArgumentCursor.requireNotDuplicate(!earlier.isJson(), "FORMAT");
-        if (!words.takeKeyword("JSON")) {
-            throw words.unexpectedArgumentError("JSON after FORMAT");
-        }
+        words.requireKeyword("JSON", "JSON after FORMAT");
         requireOneForm(earlier.isMap());
         return EventReplyFormat.JSON;
     }

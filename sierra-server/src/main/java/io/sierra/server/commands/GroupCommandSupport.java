@@ -59,10 +59,7 @@ public final class GroupCommandSupport {
 
     /** Consumes {@code <reason> [DELAY <ms> | PARK | RELEASE]}. The result has no position yet. */
     public static Rejection takeRejection(ArgumentCursor words) {
-        byte[] bytes = words.takeBytes();
-        if (bytes == null) {
-            throw words.unexpectedArgumentError("reason after REJECT");
-        }
+        byte[] bytes = words.takeBytes("reason after REJECT");
         // An error about the length or the encoding would replace the failure that the member
         // reports.
         // A replacement character is longer than an invalid byte, so the text is shortened twice.
@@ -136,10 +133,7 @@ public final class GroupCommandSupport {
         beginBlocking(
                 client,
                 () -> {
-                    Failure failure = barrier.join();
-                    if (failure != null) {
-                        throw new CommandRejectedException(failure);
-                    }
+                    CommandRejectedException.throwIfPresent(barrier.join());
                     return work.run();
                 });
     }

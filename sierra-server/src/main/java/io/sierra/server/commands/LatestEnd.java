@@ -17,10 +17,8 @@ public final class LatestEnd {
     public static long awaitWatermark(Node node, PartitionKey key) {
         int partitionId = node.partitioning().partitionOf(key);
         Failure unknownEnd = node.awaitLatestEnd(partitionId);
-        Failure failure = unknownEnd == null ? node.failureOf(partitionId) : unknownEnd;
-        if (failure != null) {
-            throw new CommandRejectedException(failure);
-        }
+        CommandRejectedException.throwIfPresent(
+                unknownEnd == null ? node.failureOf(partitionId) : unknownEnd);
         return node.reader().watermark(partitionId);
     }
 }

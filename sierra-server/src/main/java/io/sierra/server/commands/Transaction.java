@@ -3,7 +3,6 @@ package io.sierra.server.commands;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.ErrorCode;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.ClientSession;
 import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.Request;
@@ -70,10 +69,7 @@ public final class Transaction {
     void add(QueuedCommand queued) {
         TransactionQueue open = Objects.requireNonNull(queue);
         open.add(queued);
-        Failure noMemory = client.connection().checkMemory(open.heldBytes());
-        if (noMemory != null) {
-            throw new CommandRejectedException(noMemory);
-        }
+        CommandRejectedException.throwIfPresent(client.connection().checkMemory(open.heldBytes()));
         client.session().setQueuedCommandCount(open.commands().size());
     }
 
@@ -159,10 +155,7 @@ public final class Transaction {
         if (sent == null) {
             throw new CommandRejectedException("ERR EXEC without MULTI");
         }
-        String problem = sent.problem();
-        if (problem != null) {
-            throw new CommandRejectedException(problem);
-        }
+        CommandRejectedException.throwIfPresent(sent.problem());
         Command.Write write = sent.write();
         if (write == null) {
             reply.write(

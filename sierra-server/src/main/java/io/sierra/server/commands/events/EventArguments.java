@@ -120,11 +120,11 @@ final class EventArguments {
             ArgumentCursor.requireNotDuplicate(expectedVersion == null, "expected version");
             expectedVersion = expected;
         } else if (words.takeKeyword(PAYLOAD)) {
-            byte[] data = takeData(words, PAYLOAD);
+            byte[] data = words.takeBytes("data after PAYLOAD");
             ArgumentCursor.requireNotDuplicate(payload == null, "payload");
             payload = data;
         } else if (words.takeKeyword(METADATA)) {
-            byte[] data = takeData(words, METADATA);
+            byte[] data = words.takeBytes("data after METADATA");
             ArgumentCursor.requireNotDuplicate(metadata == null, "metadata");
             metadata = data;
         } else if (words.takeKeyword(EVENT_ID)) {
@@ -161,14 +161,6 @@ final class EventArguments {
     private static long takeTimestamp(ArgumentCursor words) {
         words.rejectSeconds(TIMESTAMP);
         return words.takeEventTime(TIMESTAMP);
-    }
-
-    private static byte[] takeData(ArgumentCursor words, String option) {
-        byte[] data = words.takeBytes();
-        if (data == null) {
-            throw words.unexpectedArgumentError("data after " + option);
-        }
-        return data;
     }
 
     private static ExpectedVersion takeExpectedVersion(ArgumentCursor words) {

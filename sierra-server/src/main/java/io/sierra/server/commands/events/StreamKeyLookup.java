@@ -3,7 +3,6 @@ package io.sierra.server.commands.events;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.server.state.StreamListCursor;
@@ -38,10 +37,7 @@ final class StreamKeyLookup {
      * @throws CommandRejectedException if a partition has no quorum
      */
     static StreamKeyLookup current(Node node) throws IOException {
-        Failure failure = node.readBarrier(node.partitionIds()).join();
-        if (failure != null) {
-            throw new CommandRejectedException(failure);
-        }
+        CommandRejectedException.throwIfPresent(node.readBarrier(node.partitionIds()).join());
         KnownPartitionEndsCheck.requireAllOnline(node);
         return new StreamKeyLookup(node);
     }

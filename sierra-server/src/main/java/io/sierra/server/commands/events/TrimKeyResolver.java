@@ -3,7 +3,6 @@ package io.sierra.server.commands.events;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.TrimArgumentValidator;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.resp.CommandRejectedException;
@@ -68,10 +67,7 @@ record TrimKeyResolver(Node node, StreamId streamId) {
 
     private long latestEnd(PartitionKey key) {
         int partitionId = node.partitioning().partitionOf(key);
-        Failure failure = node.awaitLatestEnd(partitionId);
-        if (failure != null) {
-            throw new CommandRejectedException(failure);
-        }
+        CommandRejectedException.throwIfPresent(node.awaitLatestEnd(partitionId));
         return node.reader().watermark(partitionId);
     }
 

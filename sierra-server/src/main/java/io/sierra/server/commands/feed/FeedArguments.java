@@ -231,10 +231,7 @@ final class FeedArguments {
 
     private <T> @Nullable T takeToken(
             ArgumentCursor words, String option, Function<byte[], T> decoder) {
-        byte[] text = words.takeBytes();
-        if (text == null) {
-            throw words.unexpectedArgumentError("a token or an empty string after " + option);
-        }
+        byte[] text = words.takeBytes("a token or an empty string after " + option);
         String whole = new String(text, UTF_8);
         Matcher versioned = VERSIONED_TOKEN.matcher(whole);
         if (whole.contains(".") && versioned.matches()) {

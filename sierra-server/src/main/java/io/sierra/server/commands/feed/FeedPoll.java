@@ -87,9 +87,7 @@ final class FeedPoll extends AbstractFeedPoll {
         if (unavailable instanceof Failure.NoLeader && mayWait) {
             return Outcome.RETRY_SOON;
         }
-        if (unavailable != null) {
-            throw new CommandRejectedException(unavailable);
-        }
+        CommandRejectedException.throwIfPresent(unavailable);
         if (awaitsCatchUp(IntStream.of(partitionIds), mayWait)) {
             return Outcome.RETRY_SOON;
         }

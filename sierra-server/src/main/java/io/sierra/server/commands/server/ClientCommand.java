@@ -115,13 +115,7 @@ final class ClientCommand extends EventLoopCommand {
     }
 
     private static ClientFilter filterOf(Arguments request, CommandDispatcher client) {
-        ClientFilter filter =
-                new ClientFilter(request, client.connectionServices().access().accounts());
-        String problem = filter.problem();
-        if (problem != null) {
-            throw new CommandRejectedException(problem);
-        }
-        return filter;
+        return new ClientFilter(request, client.connectionServices().access().accounts());
     }
 
     /** {@code KILL <ip:port>}, or {@code KILL <option> <value> …}, which returns a count. */

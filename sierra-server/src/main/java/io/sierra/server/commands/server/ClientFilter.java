@@ -4,6 +4,7 @@ import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.access.AccountRegistry;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.CommandRejectedException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,20 +25,17 @@ final class ClientFilter {
     private final AccountRegistry accounts;
     private final List<Predicate<ClientConnection>> conditions = new ArrayList<>();
     private @Nullable Boolean skipsMe;
-    private @Nullable String problem;
 
     ClientFilter(Arguments request, AccountRegistry accounts) {
         this.request = request;
         this.accounts = accounts;
         int next = 2;
-        while (next < request.count() && problem == null) {
-            next = next + 1 < request.count() ? take(next) : reject(SYNTAX);
+        while (next < request.count()) {
+            if (next + 1 == request.count()) {
+                throw new CommandRejectedException(SYNTAX);
+            }
+            next = take(next);
         }
-    }
-
-    /** Returns the error text if the filters are invalid, or else null. */
-    @Nullable String problem() {
-        return problem;
     }
 
     /** Returns true if a client matches all filters except {@code SKIPME}. */
@@ -68,7 +66,7 @@ final class ClientFilter {
                             c -> ClientConnection.formatAddress(c.localAddress()).equals(value));
             case "MAXAGE" -> takeAge(value);
             case "SKIPME" -> takeSkipMe(value.toLowerCase(Locale.ROOT));
-            default -> reject(SYNTAX);
+            default -> throw new CommandRejectedException(SYNTAX);
         }
         return option + 2;
     }
@@ -81,7 +79,7 @@ final class ClientFilter {
             next++;
         }
         if (ids.isEmpty() || ids.contains(0L)) {
-            reject("ERR client-id should be greater than 0");
+            throw new CommandRejectedException("ERR client-id should be greater than 0");
         }
         conditions.add(client -> ids.contains(client.session().id()));
         return next;
@@ -92,13 +90,15 @@ final class ClientFilter {
             case "normal" -> conditions.add(client -> !client.session().isSubscribed());
             case "pubsub" -> conditions.add(client -> client.session().isSubscribed());
             case "master", "replica", "slave" -> conditions.add(_ -> false);
-            default -> reject("ERR Unknown client type '" + TextExcerpt.of(type) + "'");
+            default ->
+                    throw new CommandRejectedException(
+                            "ERR Unknown client type '" + TextExcerpt.of(type) + "'");
         }
     }
 
     private void takeUser(String name) {
         if (accounts.find(name) == null) {
-            reject("ERR No such user '" + TextExcerpt.of(name) + "'");
+            throw new CommandRejectedException("ERR No such user '" + TextExcerpt.of(name) + "'");
         }
         conditions.add(client -> client.permissions().userName().equals(name));
     }
@@ -108,7 +108,7 @@ final class ClientFilter {
             long age = Long.parseLong(seconds);
             conditions.add(client -> client.session().ageSeconds() >= age);
         } else {
-            reject("ERR maxage is not an integer or out of range");
+            throw new CommandRejectedException("ERR maxage is not an integer or out of range");
         }
     }
 
@@ -116,13 +116,8 @@ final class ClientFilter {
         switch (answer) {
             case "yes" -> skipsMe = true;
             case "no" -> skipsMe = false;
-            default -> reject(SYNTAX);
+            default -> throw new CommandRejectedException(SYNTAX);
         }
-    }
-
-    private int reject(String text) {
-        problem = text;
-        return request.count();
     }
 
     private static boolean isNumber(String text) {

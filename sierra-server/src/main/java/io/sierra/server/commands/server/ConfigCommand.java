@@ -73,10 +73,8 @@ final class ConfigCommand extends EventLoopCommand {
                         "ERR CONFIG SET failed (possibly related to argument '%s') - can't set immutable config: change the configuration and restart the server"
                                 .formatted(request.text(i)));
             }
-            String problem = problemWith(name, value, TextExcerpt.of(request.bytes(i)));
-            if (problem != null) {
-                throw new CommandRejectedException(problem);
-            }
+            CommandRejectedException.throwIfPresent(
+                    problemWith(name, value, TextExcerpt.of(request.bytes(i))));
             values.put(name, Long.parseLong(value));
         }
         values.forEach((name, value) -> set(name, value, client.connectionServices().slowLog()));

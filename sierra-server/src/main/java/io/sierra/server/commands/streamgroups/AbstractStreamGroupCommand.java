@@ -6,7 +6,6 @@ import io.sierra.consumers.streamgroups.StreamGroup;
 import io.sierra.consumers.streamgroups.TrackedEntry;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
@@ -59,10 +58,8 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
      */
     static long reserve(CommandDispatcher client, long parsedBytes) {
         long heldBytes = client.connection().lastRequestBytes() + parsedBytes;
-        Failure noMemory = client.connection().reserveMemory(parsedBytes, heldBytes);
-        if (noMemory != null) {
-            throw new CommandRejectedException(noMemory);
-        }
+        CommandRejectedException.throwIfPresent(
+                client.connection().reserveMemory(parsedBytes, heldBytes));
         return heldBytes;
     }
 

@@ -60,9 +60,7 @@ final class ReadGroupCommand extends AbstractStreamGroupCommand {
         int streamCount = words.remaining() / 2;
         Failure tooMany =
                 streamCount > 1 ? client.subscriptions().checkSourceLimit(streamCount) : null;
-        if (tooMany != null) {
-            throw new CommandRejectedException(tooMany);
-        }
+        CommandRejectedException.throwIfPresent(tooMany);
         long heldBytes = reserve(client, (long) STREAM_BYTES * streamCount);
         List<StreamId> streams = new ArrayList<>(streamCount);
         while (streams.size() < streamCount) {

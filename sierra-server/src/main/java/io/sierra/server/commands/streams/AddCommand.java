@@ -61,9 +61,7 @@ final class AddCommand implements ServerCommand {
         Failure noMemory =
                 connection.reserveMemory(
                         payloadBytes, connection.lastRequestBytes() + payloadBytes);
-        if (noMemory != null) {
-            throw new CommandRejectedException(noMemory);
-        }
+        CommandRejectedException.throwIfPresent(noMemory);
     }
 
     /**

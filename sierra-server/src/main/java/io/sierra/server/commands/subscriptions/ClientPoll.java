@@ -129,7 +129,7 @@ public final class ClientPoll implements ClientCommandState {
             String text,
             EventReplyFormat fields,
             @Nullable SystemRecordSkipper skipper) {
-        requireValid(command);
+        CommandRejectedException.throwIfPresent(problemWith(command));
         Poll poll = command;
         EventFilter wanted = client.permissions().restrictToReadable(filter);
         if (skipper != null && command instanceof ReadPartitions partitions) {
@@ -179,7 +179,7 @@ public final class ClientPoll implements ClientCommandState {
     }
 
     private void beginInOrder(ReadStreams command, Map<Integer, StartVersionFinder> starts) {
-        requireValid(command);
+        CommandRejectedException.throwIfPresent(problemWith(command));
         PendingPoll reply =
                 newReply(
                         command,
@@ -196,13 +196,6 @@ public final class ClientPoll implements ClientCommandState {
             StreamId next = reply.firstLeftOut();
             leftOut = next == null ? leftOut : next;
         });
-    }
-
-    private void requireValid(Poll command) {
-        Failure problem = problemWith(command);
-        if (problem != null) {
-            throw new CommandRejectedException(problem);
-        }
     }
 
     private PendingPoll newReply(

@@ -144,9 +144,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
             throw new CommandRejectedException(NO_PUSHES);
         }
         Failure reason = problem != null ? problem : client.stalenessGuard().isolationFailure();
-        if (reason != null) {
-            throw new CommandRejectedException(reason);
-        }
+        CommandRejectedException.throwIfPresent(reason);
     }
 
     private void subscribe(Subscribe command) {

@@ -9,7 +9,6 @@ import io.sierra.protocol.command.Command.SubscribeStreams;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.MisspelledOptionDetector;
 import io.sierra.server.commands.PartitionSetParser;
@@ -75,10 +74,7 @@ final class SubscribeArguments {
         if (partitions == null) {
             throw words.unexpectedArgumentError(PartitionSetParser.FORM);
         }
-        Failure problem = partitions.tagProblem();
-        if (problem != null) {
-            throw new CommandRejectedException(problem);
-        }
+        CommandRejectedException.throwIfPresent(partitions.tagProblem());
         words.skip();
         takePartitionStarts();
         takeWindowAndOptions();
@@ -89,9 +85,7 @@ final class SubscribeArguments {
     /** Consumes the required {@code FROM …} clause of EGROUP, which applies to all partitions. */
     SubscribePartitions takeStartOfAll() {
         int from = words.position();
-        if (!words.takeKeyword(FROM)) {
-            throw words.unexpectedArgumentError("FROM or DELETE, or MAXDELIVERIES, RETRY or SKIP");
-        }
+        words.requireKeyword(FROM, "FROM or DELETE, or MAXDELIVERIES, RETRY or SKIP");
         if (words.takeKeyword("START")) {
             defaultStart = new Start.At(0);
         } else {

@@ -82,9 +82,7 @@ final class SubscriptionOptionParser {
             heartbeatMillis = takeHeartbeat();
         } else if (words.takeKeyword(FORMAT)) {
             ArgumentCursor.requireNotDuplicate(!json, "format");
-            if (!words.takeKeyword("JSON")) {
-                throw words.unexpectedArgumentError("JSON after FORMAT");
-            }
+            words.requireKeyword("JSON", "JSON after FORMAT");
             json = true;
         } else if (words.takeKeyword(PUSH)) {
             ArgumentCursor.requireNotDuplicate(pushKind == null, "push kind");
@@ -108,10 +106,7 @@ final class SubscriptionOptionParser {
     }
 
     private String takePushKind() {
-        byte[] word = words.takeBytes();
-        if (word == null) {
-            throw words.unexpectedArgumentError("kind after PUSH");
-        }
+        byte[] word = words.takeBytes("kind after PUSH");
         String kind = new String(word, StandardCharsets.UTF_8);
         if (!PUSH_KIND.matcher(kind).matches()) {
             throw ArgumentCursor.invalidArgument(
