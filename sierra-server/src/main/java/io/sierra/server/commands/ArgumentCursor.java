@@ -415,7 +415,7 @@ public final class ArgumentCursor {
         return PartitionKeyResolver.resolve(keyRule, streamId, explicitKey);
     }
 
-    /** Consumes an optional unsigned 64-bit number, which {@link #number} then returns. */
+    /** Consumes an optional unsigned 64-bit number, which {@link #parsedNumber} then returns. */
     public boolean takeNumber() {
         byte[] digits = peekWord();
         if (digits == null || !UnsignedLongParser.isValid(digits)) {
@@ -431,7 +431,7 @@ public final class ArgumentCursor {
         if (!takeNumber()) {
             throw unexpectedArgumentError(expected);
         }
-        return lastNumberClamped();
+        return parsedNumberClamped();
     }
 
     /** Consumes a required number of at least 1, capped at 2^63 - 1. */
@@ -456,7 +456,7 @@ public final class ArgumentCursor {
 
     private void checkNumber(String option, LongFunction<@Nullable String> problemWith) {
         int before = position;
-        String problem = takeNumber() ? problemWith.apply(lastNumberClamped()) : null;
+        String problem = takeNumber() ? problemWith.apply(parsedNumberClamped()) : null;
         rewindTo(before);
         if (problem != null) {
             throw invalidArgument(option + " " + problem);
@@ -478,7 +478,7 @@ public final class ArgumentCursor {
     /** Consumes a time. Allocates no string for a number, because every append may have one. */
     private long takeMillis(String option) {
         if (takeNumber()) {
-            return lastNumberClamped();
+            return parsedNumberClamped();
         }
         if (!isUtf8() || request.bytes(position).length > MAX_TIME_LENGTH_BYTES) {
             throw unexpectedArgumentError("time after " + option);
@@ -493,12 +493,12 @@ public final class ArgumentCursor {
     }
 
     /** Returns the unsigned 64-bit number that {@link #takeNumber()} consumed. */
-    public long lastNumber() {
+    public long parsedNumber() {
         return number;
     }
 
-    /** Returns {@link #number} capped at 2^63 - 1, which no version or count exceeds. */
-    public long lastNumberClamped() {
+    /** Returns {@link #parsedNumber} capped at 2^63 - 1, which no version or count exceeds. */
+    public long parsedNumberClamped() {
         return number < 0 ? Long.MAX_VALUE : number;
     }
 

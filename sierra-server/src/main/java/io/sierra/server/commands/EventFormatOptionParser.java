@@ -27,7 +27,7 @@ public final class EventFormatOptionParser {
         if (count < 1 || count > ALL.size()) {
             throw ArgumentCursor.invalidArgument(
                     "number of fields must be 1 to %d, but got %s"
-                            .formatted(ALL.size(), Long.toUnsignedString(words.lastNumber())));
+                            .formatted(ALL.size(), Long.toUnsignedString(words.parsedNumber())));
         }
         List<Field> selected = new ArrayList<>((int) count);
         while (selected.size() < count) {

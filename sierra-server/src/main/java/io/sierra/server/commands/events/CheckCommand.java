@@ -32,7 +32,7 @@ public final class CheckCommand implements ServerCommand {
 
     private static ExpectedVersion takeExpected(ArgumentCursor words) {
         if (words.takeNumber()) {
-            return ExpectedVersion.at(words.lastNumber());
+            return ExpectedVersion.at(words.parsedNumber());
         }
         if (words.takeKeyword("EXISTS")) {
             return ExpectedVersion.exists();

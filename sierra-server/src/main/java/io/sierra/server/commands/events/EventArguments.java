@@ -165,7 +165,7 @@ final class EventArguments {
 
     private static ExpectedVersion takeExpectedVersion(ArgumentCursor words) {
         if (words.takeNumber()) {
-            return new ExpectedVersion.Exactly(words.lastNumber());
+            return new ExpectedVersion.Exactly(words.parsedNumber());
         }
         if (words.takeKeyword("ANY")) {
             return ANY;

@@ -42,7 +42,7 @@ final class ScanKeysCommand implements ServerCommand.NonTransactional {
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
         words.takeNumber("cursor");
-        long cursor = words.lastNumber();
+        long cursor = words.parsedNumber();
         String pattern = "*";
         long count = DEFAULT_COUNT;
         boolean ofStreams = true;

@@ -172,7 +172,7 @@ final class SubscribeArguments {
             return;
         }
         if (words.takeNumber()) {
-            defaultStart = new Start.At(words.lastNumberClamped());
+            defaultStart = new Start.At(words.parsedNumberClamped());
         } else if (words.takeKeyword("TIME")) {
             defaultStart = new Start.AtTime(words.takeTime("TIME"));
         } else if (!words.takeKeyword("MAP")) {
