@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * Builds and validates the cluster settings. If no cluster address is set, all nodes run on this
  * machine and listen only on the loopback address.
  */
-final class ClusterSettingsBuilder {
+record ClusterSettingsBuilder(
+        ParsedOptionValues values, HostEnvironment host, List<String> warnings) {
     /**
      * The cluster port of node 0 when all nodes run on one machine; node n uses this port + n, and
      * optionally a second port 97 higher. None of these ports is well-known or ephemeral.
@@ -19,16 +20,6 @@ final class ClusterSettingsBuilder {
     static final int FIRST_LOCAL_PORT = 17_090;
 
     private static final String LOCAL_HOST = "127.0.0.1";
-
-    private final ParsedOptionValues values;
-    private final HostEnvironment host;
-    private final List<String> warnings;
-
-    ClusterSettingsBuilder(ParsedOptionValues values, HostEnvironment host, List<String> warnings) {
-        this.values = values;
-        this.host = host;
-        this.warnings = warnings;
-    }
 
     /** Returns the cluster settings, or null for a single-node server. */
     Settings.@Nullable Cluster build() {

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Builds and validates the settings of the client, TLS and admin listeners. */
-final class ListenerSettingsBuilder {
+record ListenerSettingsBuilder(ParsedOptionValues values, HostEnvironment host) {
     /**
      * Default offset of the admin port from the client port. Servers on one machine thus get
      * distinct admin ports, in a range that is rarely used.
@@ -26,14 +26,6 @@ final class ListenerSettingsBuilder {
                     ConfigOptions.TLS_KEY,
                     ConfigOptions.TLS_PASSWORD_FILE,
                     ConfigOptions.TLS_CLIENT_AUTHORITIES);
-
-    private final ParsedOptionValues values;
-    private final HostEnvironment host;
-
-    ListenerSettingsBuilder(ParsedOptionValues values, HostEnvironment host) {
-        this.values = values;
-        this.host = host;
-    }
 
     /** Reports settings that contradict each other. */
     void check() {

@@ -18,17 +18,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Writes the {@code Server}, {@code Memory} and {@code CPU} sections of {@code INFO}. */
-final class RuntimeInfoSections {
+record RuntimeInfoSections(ServerFacts facts) {
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+) kB");
     private static final long KIBIBYTE = 1024;
     private static final String[] UNITS = {"B", "K", "M", "G", "T"};
-
-    private final ServerFacts facts;
-
-    RuntimeInfoSections(ServerFacts facts) {
-        this.facts = facts;
-    }
 
     void server(InfoWriter out) {
         long uptimeSeconds =

@@ -28,16 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Writes the INFO sections Persistence, Replication, Partitions and Keyspace. */
-final class StoreInfoSections {
-    private final ServerFacts facts;
-    private final Node node;
-    private final StreamCountCache streams;
-
-    StoreInfoSections(ServerFacts facts, Node node, StreamCountCache streams) {
-        this.facts = facts;
-        this.node = node;
-        this.streams = streams;
-    }
+record StoreInfoSections(ServerFacts facts, Node node, StreamCountCache streams) {
 
     /**
      * Writes {@code loading} first, because some parsers take the first line that contains that

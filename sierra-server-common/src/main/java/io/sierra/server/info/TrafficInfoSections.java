@@ -4,16 +4,8 @@ import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
 /** Writes the INFO sections Clients, Stats, Commandstats, Latencystats and Errorstats. */
-final class TrafficInfoSections {
+record TrafficInfoSections(ServerFacts facts, ServerMetrics metrics) {
     private static final double NANOS_PER_MICRO = 1000.0;
-
-    private final ServerFacts facts;
-    private final ServerMetrics metrics;
-
-    TrafficInfoSections(ServerFacts facts, ServerMetrics metrics) {
-        this.facts = facts;
-        this.metrics = metrics;
-    }
 
     void clients(InfoWriter out) {
         out.field("connected_clients", metrics.openConnectionCount());

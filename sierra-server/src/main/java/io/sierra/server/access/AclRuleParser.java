@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Applies Redis ACL rules such as {@code on}, {@code >password}, {@code ~order-*} and {@code
  * +@read} to a user. Selectors (rules in parentheses) are rejected.
  */
-final class AclRuleParser {
+record AclRuleParser(AclCommandCatalog catalog) {
     private static final String NO_COMMAND = "Unknown command or category name in ACL";
     private static final int DELETE = 0x7f;
     private static final String SYNTAX = "Syntax error";
@@ -24,12 +24,6 @@ final class AclRuleParser {
     private static final String ALREADY_ALL =
             "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not"
                     + " have any effect. Try 'resetkeys' to start with an empty list of patterns";
-
-    private final AclCommandCatalog catalog;
-
-    AclRuleParser(AclCommandCatalog catalog) {
-        this.catalog = catalog;
-    }
 
     /**
      * Returns the user with the rules applied. Slow if the rules contain passwords.

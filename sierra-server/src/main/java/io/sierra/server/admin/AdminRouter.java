@@ -8,24 +8,12 @@ import io.sierra.cluster.Node;
 import java.io.IOException;
 
 /** Maps the paths of the admin port to responses, except for the console's WebSocket. */
-final class AdminRouter {
+record AdminRouter(
+        Node node,
+        MetricsEndpoint metrics,
+        ConsoleOriginPolicy originPolicy,
+        ConsoleLoginKeyStore keys) {
     static final String METRICS_PATH = "/metrics";
-
-    private final Node node;
-    private final MetricsEndpoint metrics;
-    private final ConsoleOriginPolicy originPolicy;
-    private final ConsoleLoginKeyStore keys;
-
-    AdminRouter(
-            Node node,
-            MetricsEndpoint metrics,
-            ConsoleOriginPolicy originPolicy,
-            ConsoleLoginKeyStore keys) {
-        this.node = node;
-        this.metrics = metrics;
-        this.originPolicy = originPolicy;
-        this.keys = keys;
-    }
 
     /** Returns the response for a path, in a format that the request headers accept. */
     AdminResponse page(String path, HttpHeaders headers) throws IOException {

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * Upgrades a console request to a WebSocket that carries RESP. The result is an ordinary client
  * connection from the browser's address, with the usual authentication, permissions and limits.
  */
-final class ConsoleWebSocketUpgrader {
+record ConsoleWebSocketUpgrader(
+        ConsoleOriginPolicy originPolicy,
+        ConsoleConnectionHandoff entrance,
+        ConsoleLoginKeyStore keys) {
     static final String PATH = "/console/connection";
 
     private static final String PATH_WITH_TAB = PATH + "?tab=";
@@ -40,19 +43,6 @@ final class ConsoleWebSocketUpgrader {
 
     /** The GUID that the WebSocket handshake appends to the client's key (RFC 6455, 1.3). */
     private static final String KEY_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-
-    private final ConsoleOriginPolicy originPolicy;
-    private final ConsoleConnectionHandoff entrance;
-    private final ConsoleLoginKeyStore keys;
-
-    ConsoleWebSocketUpgrader(
-            ConsoleOriginPolicy originPolicy,
-            ConsoleConnectionHandoff entrance,
-            ConsoleLoginKeyStore keys) {
-        this.originPolicy = originPolicy;
-        this.entrance = entrance;
-        this.keys = keys;
-    }
 
     /** Returns the error response if the upgrade is not allowed, or else null. */
     @Nullable AdminResponse rejection(HttpRequest request) {

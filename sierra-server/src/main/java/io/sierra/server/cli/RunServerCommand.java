@@ -13,21 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** {@code sierradb} without a subcommand: runs the server until it receives a stop signal. */
-final class RunServerCommand {
+record RunServerCommand(HostEnvironment host, ServerLauncher launcher, StopSignal stopSignal) {
     private static final Logger LOG = LoggerFactory.getLogger("sierradb");
 
     /** A pseudo signal name with which the server requests its own restart. */
     private static final String RESTART = "restart";
-
-    private final HostEnvironment host;
-    private final ServerLauncher launcher;
-    private final StopSignal stopSignal;
-
-    RunServerCommand(HostEnvironment host, ServerLauncher launcher, StopSignal stopSignal) {
-        this.host = host;
-        this.launcher = launcher;
-        this.stopSignal = stopSignal;
-    }
 
     /** Runs a server until it is stopped; throws if it cannot start. */
     void run(ServerArguments arguments) throws Exception {

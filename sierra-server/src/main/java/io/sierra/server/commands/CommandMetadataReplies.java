@@ -12,12 +12,7 @@ import java.util.Objects;
  * Writes the replies to {@code COMMAND} and its subcommands. String types matter: redis-cli aborts
  * unless keys and texts are bulk strings and flags are simple strings.
  */
-public final class CommandMetadataReplies {
-    private final CommandTable table;
-
-    public CommandMetadataReplies(CommandTable table) {
-        this.table = table;
-    }
+public record CommandMetadataReplies(CommandTable table) {
 
     /** {@code COMMAND}: an array with all commands. */
     public void writeAllCommands(RespWriter writer) {
