@@ -17,7 +17,6 @@ record ListenerSettingsBuilder(ParsedOptionValues values, HostEnvironment host) 
      */
     private static final int ADMIN_PORT_OFFSET = 10_000;
 
-    private static final int LAST_PORT = 65_535;
     private static final int DEFAULT_CLIENT_PORT = 9090;
 
     private static final List<ConfigOption<Optional<Path>>> TLS_FILES =
@@ -97,7 +96,7 @@ record ListenerSettingsBuilder(ParsedOptionValues values, HostEnvironment host) 
                 ? null
                 : new HostAndPort(
                         "127.0.0.1",
-                        port + ADMIN_PORT_OFFSET <= LAST_PORT
+                        port + ADMIN_PORT_OFFSET <= HostAndPort.MAX_PORT
                                 ? port + ADMIN_PORT_OFFSET
                                 : port - ADMIN_PORT_OFFSET);
     }

@@ -10,6 +10,7 @@ import io.sierra.cluster.status.ClusterStatus.Partition;
 import io.sierra.cluster.status.DuplicateNodeProcess;
 import io.sierra.cluster.status.NodeAvailability;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -262,7 +263,7 @@ public final class ClusterInfoSection {
                 + partition.leaderChanges();
     }
 
-    private static String indexes(List<Integer> nodes) {
+    static String indexes(Collection<Integer> nodes) {
         return nodes.stream().map(String::valueOf).collect(Collectors.joining(INDEX_SEPARATOR));
     }
 

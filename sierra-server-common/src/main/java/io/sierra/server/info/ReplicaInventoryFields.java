@@ -43,9 +43,7 @@ public final class ReplicaInventoryFields {
         if (!inventory.replacedNodes().isEmpty()) {
             out.accept(
                     "cluster_replaced_nodes",
-                    inventory.replacedNodes().stream()
-                            .map(String::valueOf)
-                            .collect(Collectors.joining("+")));
+                    ClusterInfoSection.indexes(inventory.replacedNodes()));
         }
     }
 

@@ -10,7 +10,6 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -72,10 +71,7 @@ public final class ReplicaProblems {
     public void writeFields(BiConsumer<String, String> out) {
         for (int i = 0; i < problems.size(); i++) {
             ReplicaFaultReport problem = problems.get(i);
-            String partitions =
-                    problem.partitions().stream()
-                            .map(String::valueOf)
-                            .collect(Collectors.joining("+"));
+            String partitions = ClusterInfoSection.indexes(problem.partitions());
             out.accept(
                     "cluster_replica_problem_" + i,
                     "node=%d,partitions=%s,remedy=%s,detail=%s"

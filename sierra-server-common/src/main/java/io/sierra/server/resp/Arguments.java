@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,6 +121,14 @@ public final class Arguments {
      */
     public @Nullable String rejection() {
         return rejection;
+    }
+
+    public List<byte[]> bytesFrom(int first) {
+        return IntStream.range(first, count()).mapToObj(this::bytes).toList();
+    }
+
+    public List<String> textsFrom(int first) {
+        return IntStream.range(first, count()).mapToObj(this::text).toList();
     }
 
     /** Returns the elements from index {@code first} as a separate request. */

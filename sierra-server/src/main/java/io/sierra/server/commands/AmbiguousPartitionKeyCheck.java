@@ -8,6 +8,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.CommandRejectedException;
+import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
 import io.sierra.server.text.UuidParser;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -78,7 +79,7 @@ final class AmbiguousPartitionKeyCheck implements AsyncRequestPrecheck {
         } catch (CommandRejectedException e) {
             rejection = e.errorReply();
         } catch (IOException e) {
-            rejection = new CommandRejectedException(ReadExceptionMapper.toFailure(e)).errorReply();
+            rejection = ErrorReplies.of(ReadExceptionMapper.toFailure(e));
         } finally {
             connection.resumeAfter(() -> isRunning = false);
         }

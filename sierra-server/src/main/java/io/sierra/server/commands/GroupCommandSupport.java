@@ -14,7 +14,6 @@ import io.sierra.server.resp.ReadExceptionMapper;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,8 +125,7 @@ public final class GroupCommandSupport {
 
     /** Like {@link #beginBlocking}, but passes a read barrier for all partitions first. */
     public static void beginBlockingAfterReadBarrier(CommandDispatcher client, BlockingWork work) {
-        int[] partitionIds =
-                IntStream.range(0, client.node().partitioning().partitionCount()).toArray();
+        int[] partitionIds = client.node().partitionIds();
         CompletableFuture<@Nullable Failure> barrier =
                 client.stalenessGuard().readBarrier(partitionIds);
         beginBlocking(

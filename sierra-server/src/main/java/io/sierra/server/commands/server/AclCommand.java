@@ -63,7 +63,7 @@ final class AclCommand extends EventLoopCommand {
                     runBlocking(
                             client,
                             () -> {
-                                access.setUser(request.text(2), rulesIn(request));
+                                access.setUser(request.text(2), request.bytesFrom(3));
                                 return client::replyOk;
                             });
             case "DELUSER" ->
@@ -139,14 +139,6 @@ final class AclCommand extends EventLoopCommand {
         out.writeField("channels", user.channelAclRules());
         out.writeBulkString("selectors");
         out.writeArrayHeader(0);
-    }
-
-    private static List<byte[]> rulesIn(Arguments request) {
-        List<byte[]> rules = new ArrayList<>();
-        for (int i = 3; i < request.count(); i++) {
-            rules.add(request.bytes(i));
-        }
-        return rules;
     }
 
     private static int delete(Arguments request, AccessControl access) throws AclRuleException {

@@ -6,7 +6,6 @@ import io.sierra.server.commands.CommandMetadataReplies;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.CommandRejectedException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** {@code COMMAND [COUNT|LIST|INFO|DOCS|GETKEYS]}: metadata for shell completion and help. */
@@ -57,10 +56,6 @@ final class CommandCommand extends EventLoopCommand {
             throw new CommandRejectedException(
                     "ERR at most " + MAX_NAMES + " command names are allowed");
         }
-        List<String> names = new ArrayList<>();
-        for (int i = 2; i < request.count(); i++) {
-            names.add(request.text(i));
-        }
-        return names;
+        return request.textsFrom(2);
     }
 }

@@ -5,7 +5,6 @@ import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.info.InfoReplyBuilder;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
-import java.util.ArrayList;
 import java.util.List;
 
 /** {@code INFO [section …]}, and {@code INFO CACHE} for compatibility with the Rust server. */
@@ -19,10 +18,7 @@ final class InfoCommand extends EventLoopCommand {
             cache(client.replyWriter());
             return;
         }
-        List<String> sections = new ArrayList<>();
-        for (int i = 1; i < request.count(); i++) {
-            sections.add(request.text(i));
-        }
+        List<String> sections = request.textsFrom(1);
         InfoReplyBuilder info = client.commands().infoReplyBuilder();
         Runnable answer =
                 () ->

@@ -29,8 +29,7 @@ final class PartitionRecoveryCommand extends EventLoopCommand {
             throw new CommandRejectedException("ERR the first argument must be PLAN or APPLY");
         }
         Set<Integer> lost = new HashSet<>();
-        for (int i = 2; i < request.count(); i++) {
-            String node = request.text(i);
+        for (String node : request.textsFrom(2)) {
             if (!node.matches("\\d{1,4}") || Integer.parseInt(node) >= ElectionTerms.MAX_NODES) {
                 throw new CommandRejectedException(
                         "ERR a lost node must be a node index from 0 to "

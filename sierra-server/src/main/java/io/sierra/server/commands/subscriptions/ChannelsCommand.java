@@ -5,7 +5,6 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
-import java.util.List;
 
 /**
  * Implements Redis's pub/sub commands, whose channels carry stored events: {@code SUBSCRIBE channel
@@ -26,18 +25,8 @@ final class ChannelsCommand implements ServerCommand.NonTransactional {
         ClientPubSubSubscriptions channels = ClientPubSubSubscriptions.of(client);
 
         return switch (words.command()) {
-            case "subscribe" ->
-                    Request.Follow.ofConsumer(
-                                    List.of(),
-                                    () -> channels.latestOfChannels(request),
-                                    () -> channels.subscribe(request))
-                            .withResumePositions(() -> channels.positionsOfChannels(request));
-            case "psubscribe" ->
-                    Request.Follow.ofConsumer(
-                                    List.of(),
-                                    () -> channels.latestOfPatterns(request),
-                                    () -> channels.subscribeByPattern(request))
-                            .withResumePositions(() -> channels.positionsOfPatterns(request));
+            case "subscribe" -> channels.channelRequest(request);
+            case "psubscribe" -> channels.patternRequest(request);
             case "unsubscribe" -> new Request.Now(() -> channels.unsubscribe(request));
             default -> new Request.Now(() -> channels.unsubscribeByPattern(request));
         };

@@ -68,17 +68,12 @@ public final class ClientPoll implements ClientCommandState {
 
     @Override
     public boolean isBusy() {
-        return isPending();
+        return pending != null;
     }
 
     @Override
     public boolean blocksNextRequest() {
-        return isPending();
-    }
-
-    @Override
-    public void cancelAll(@Nullable Failure reason) {
-        cancel(reason);
+        return pending != null;
     }
 
     /**
@@ -228,10 +223,6 @@ public final class ClientPoll implements ClientCommandState {
         }
     }
 
-    public boolean isPending() {
-        return pending != null;
-    }
-
     @Override
     public long heldBytes() {
         LongPoll current = poll;
@@ -257,7 +248,8 @@ public final class ClientPoll implements ClientCommandState {
     }
 
     /** Cancels any in-flight poll, replying with {@code reason} unless that is null. */
-    public void cancel(@Nullable Failure reason) {
+    @Override
+    public void cancelAll(@Nullable Failure reason) {
         LongPoll current = poll;
         if (current == null || !current.cancel()) {
             // No poll is in flight, or its reply is already on the way.

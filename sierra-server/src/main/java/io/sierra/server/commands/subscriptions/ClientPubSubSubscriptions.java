@@ -6,6 +6,7 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.subscriptions.SubscribedChannelSet.ChannelSubscription;
 import io.sierra.server.connection.ClientPermissions;
 import io.sierra.server.connection.ConsumerPosition;
+import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespVersion;
@@ -82,7 +83,21 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
         return count() > 0 && client.session().version() == RespVersion.RESP2;
     }
 
-    void subscribe(Arguments request) {
+    Request channelRequest(Arguments request) {
+        return follow(request, this::resolveChannel, () -> subscribe(request));
+    }
+
+    Request patternRequest(Arguments request) {
+        return follow(request, this::resolvePattern, () -> subscribeByPattern(request));
+    }
+
+    private Request follow(
+            Arguments request, Function<byte[], ResolvedPubSubChannel> targets, Runnable begin) {
+        return Request.Follow.ofConsumer(List.of(), () -> latestOf(request, targets), begin)
+                .withResumePositions(() -> positionsOf(request, targets));
+    }
+
+    private void subscribe(Arguments request) {
         requirePermission(/* arePatterns= */ false, request);
         for (int i = 1;
                 i < request.count() && client.permissions().userIfRestricted() != null;
@@ -95,21 +110,12 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
         subscribe(request, channels, this::resolveChannel);
     }
 
-    void subscribeByPattern(Arguments request) {
+    private void subscribeByPattern(Arguments request) {
         requirePermission(/* arePatterns= */ true, request);
         subscribe(request, patterns, this::resolvePattern);
     }
 
-    /** Returns the partitions that SUBSCRIBE reads from LATEST. */
-    IntStream latestOfChannels(Arguments request) {
-        return latestOf(request, this::resolveChannel);
-    }
-
-    /** Returns the partitions that PSUBSCRIBE reads from LATEST. */
-    IntStream latestOfPatterns(Arguments request) {
-        return latestOf(request, this::resolvePattern);
-    }
-
+    /** Returns the partitions that the request reads from LATEST. */
     private IntStream latestOf(Arguments request, Function<byte[], ResolvedPubSubChannel> targets) {
         return IntStream.range(1, request.count())
                 .flatMap(i ->
@@ -117,16 +123,6 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
                                         instanceof ResolvedPubSubChannel.Events events
                                 ? client.subscriptions().partitionsReadFromLatest(events.command())
                                 : IntStream.empty());
-    }
-
-    /** Returns the positions at which SUBSCRIBE resumes. */
-    List<ConsumerPosition> positionsOfChannels(Arguments request) {
-        return positionsOf(request, this::resolveChannel);
-    }
-
-    /** Returns the positions at which PSUBSCRIBE resumes. */
-    List<ConsumerPosition> positionsOfPatterns(Arguments request) {
-        return positionsOf(request, this::resolvePattern);
     }
 
     /** Omits the streams that the client may not read, whose versions an error would reveal. */
@@ -249,7 +245,10 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
 
     /** Unsubscribes from the given names, or from all. No message follows a name's confirmation. */
     private void unsubscribe(Arguments request, SubscribedChannelSet names) {
-        List<ByteBuffer> removed = request.count() == 1 ? names.all() : namesIn(request);
+        List<ByteBuffer> removed =
+                request.count() == 1
+                        ? names.all()
+                        : request.bytesFrom(1).stream().map(ByteBuffer::wrap).toList();
         for (ByteBuffer name : removed) {
             endSubscription(names.remove(name));
             confirm(request, name);
@@ -258,14 +257,6 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
             confirm(request, /* name= */ null);
         }
         publishCounts();
-    }
-
-    private static List<ByteBuffer> namesIn(Arguments request) {
-        List<ByteBuffer> names = new ArrayList<>();
-        for (int i = 1; i < request.count(); i++) {
-            names.add(ByteBuffer.wrap(request.bytes(i)));
-        }
-        return names;
     }
 
     private void endSubscription(@Nullable ClientSubscription subscription) {
