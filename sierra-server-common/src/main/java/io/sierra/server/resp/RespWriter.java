@@ -199,11 +199,20 @@ public final class RespWriter {
         }
     }
 
+    /** Writes an integer if it is known, and null otherwise. */
     public void writeIntegerIf(boolean isKnown, long value) {
         if (isKnown) {
             writeInteger(value);
         } else {
             writeNull();
+        }
+    }
+
+    public void writeBulkStringOrNull(@Nullable String text) {
+        if (text == null) {
+            writeNull();
+        } else {
+            writeBulkString(text);
         }
     }
 

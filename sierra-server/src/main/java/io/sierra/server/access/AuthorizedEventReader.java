@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * the events of hidden streams. Reads of a single stream are not checked here, because a request
  * that names a hidden stream is rejected before it runs.
  */
-public record AuthorizedEventReader(EventReader reader, User user) implements EventReader {
+public final class AuthorizedEventReader implements EventReader {
     /** Consecutive hidden events after which a scan moves off the shared reader threads. */
     private static final int MAX_INLINE_HIDDEN_EVENTS = 10_000;
 
@@ -50,6 +50,14 @@ public record AuthorizedEventReader(EventReader reader, User user) implements Ev
     private static final int MAX_PAGES = 1_000;
 
     private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final EventReader reader;
+    private final User user;
+
+    public AuthorizedEventReader(EventReader reader, User user) {
+        this.reader = reader;
+        this.user = user;
+    }
 
     /** Returns a filter that tests each event against the account's current permissions. */
     public static EventFilter filter(Account account) {

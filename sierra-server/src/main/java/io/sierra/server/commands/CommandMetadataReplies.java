@@ -25,7 +25,7 @@ public record CommandMetadataReplies(CommandTable table) {
 
     /** {@code COMMAND LIST}: an array of names. */
     public void writeList(RespWriter writer) {
-        writer.writeArray(table.all(), command -> writer.writeBulkString(command.name()));
+        writer.writeBulkStringArray(table.names());
     }
 
     /** {@code COMMAND INFO [name …]}: null for each unknown name; all commands if no names. */

@@ -36,11 +36,8 @@ final class RetentionPolicyReplies {
             out.writeBulkString("oldest");
             report.oldestMillis().ifPresentOrElse(out::writeInteger, out::writeNull);
             out.writeBulkString("warning");
-            if (clockWarning != null && policy.keep() == RetentionPolicy.Keep.DAYS) {
-                out.writeBulkString(clockWarning);
-            } else {
-                out.writeNull();
-            }
+            out.writeBulkStringOrNull(
+                    policy.keep() == RetentionPolicy.Keep.DAYS ? clockWarning : null);
         }
     }
 

@@ -75,11 +75,7 @@ final class ClientCommand extends EventLoopCommand {
 
     private static void getName(CommandDispatcher client) {
         String name = client.session().name();
-        if (name.isEmpty()) {
-            client.replyWriter().writeNull();
-        } else {
-            client.replyWriter().writeBulkString(name);
-        }
+        client.replyWriter().writeBulkStringOrNull(name.isEmpty() ? null : name);
     }
 
     private static void setInfo(Arguments request, CommandDispatcher client) {

@@ -39,7 +39,6 @@ final class MatchingStreamIdCollector {
     }
 
     void write(RespWriter out) {
-        out.writeArrayHeader(found.size());
-        found.forEach(stream -> out.writeBulkString(stream.utf8()));
+        out.writeArray(found, stream -> out.writeBulkString(stream.utf8()));
     }
 }

@@ -126,11 +126,10 @@ final class ConsumerGroupReplies {
         out.writeKey(SET_ASIDE);
         out.writeArray(page.streams(), event -> write(event, out));
         out.writeBulkString("next");
-        if (page.next() == null) {
-            out.writeNull();
-        } else {
-            out.writeBulkString(page.next().partitionId() + "/" + page.next().stream());
-        }
+        out.writeBulkStringOrNull(
+                page.next() == null
+                        ? null
+                        : page.next().partitionId() + "/" + page.next().stream());
     }
 
     /** Lists the groups, with the failures of one stream, or for null of any stream. */
@@ -220,11 +219,7 @@ final class ConsumerGroupReplies {
                         + (parked.isEmpty() ? 0 : 3));
         out.writeField(GROUP, status.name());
         out.writeKey(LAG);
-        if (isLagKnown) {
-            out.writeInteger(status.lag());
-        } else {
-            out.writeNull();
-        }
+        out.writeIntegerIf(isLagKnown, status.lag());
         out.writeKey(MEMBERS);
         out.writeArrayHeader(status.group().members().size());
         for (MemberState member : status.group().members()) {
@@ -232,7 +227,7 @@ final class ConsumerGroupReplies {
         }
         if (!unreadable.isEmpty()) {
             out.writeKey(UNREADABLE);
-            out.writeArray(unreadable, out::writeInteger);
+            out.writeArray(unreadable, id -> out.writeInteger(id));
         }
         if (timeout != null) {
             out.writeKey(LAST_TIMEOUT);
