@@ -14,6 +14,7 @@ import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.retention.TombstoneWriter.PreparedTombstone;
 import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.erase.DisposableStreams;
@@ -244,11 +245,7 @@ final class AgeRetentionTask {
             Command.Append append =
                     new Command.Append(Tombstone.partitionKeyOf(task.partitionId), tombstone);
             if (!streamsNeededByGroups(task).equals(grouped)
-                    || !write(
-                            rules,
-                            List.of(
-                                    new TombstoneWriter.PreparedTombstone(
-                                            task.rule, events, append)))) {
+                    || !write(rules, List.of(new PreparedTombstone(task.rule, events, append)))) {
                 return false;
             }
         }
@@ -389,7 +386,7 @@ final class AgeRetentionTask {
     }
 
     /** Writes tombstones; returns false if the clock has jumped or the policies have changed. */
-    private boolean write(PolicySet rules, List<TombstoneWriter.PreparedTombstone> found)
+    private boolean write(PolicySet rules, List<PreparedTombstone> found)
             throws IOException, RetentionException {
         var _ = ages.checkClockAndRollSegments();
         return ages.clockJumpDetector().jumpMillis() == 0 && tombstoneWriter.write(rules, found);
@@ -524,16 +521,14 @@ final class AgeRetentionTask {
     private boolean trimEach(
             PolicySet rules, PolicyPartition task, long end, List<StreamIdWithPartitionKey> streams)
             throws IOException, RetentionException {
-        List<TombstoneWriter.PreparedTombstone> found = new ArrayList<>();
+        List<PreparedTombstone> found = new ArrayList<>();
         trimPlanner.beginBatch();
         for (StreamIdWithPartitionKey stream : streams) {
-            if (RetentionPolicyMatcher.includes(node, rules, task.rule, stream)) {
+            if (rules.appliesTo(task.rule, stream, node)) {
                 long before = trimPlanner.firstVersionFrom(stream, end);
-                TombstoneWriter.PreparedTombstone tombstone =
-                        trimPlanner.before(task.rule, stream, before, /* minEvents= */ 1);
-                if (tombstone != null) {
-                    found.add(tombstone);
-                }
+                trimPlanner
+                        .before(task.rule, stream, before, /* minEvents= */ 1)
+                        .ifPresent(found::add);
                 pause.orStop();
             }
         }

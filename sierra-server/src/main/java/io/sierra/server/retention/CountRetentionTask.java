@@ -2,6 +2,7 @@ package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.retention.TombstoneWriter.PreparedTombstone;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.read.EventView;
@@ -146,7 +147,7 @@ final class CountRetentionTask {
                                     noteIfDue(event, due);
                                     return true;
                                 });
-        List<TombstoneWriter.PreparedTombstone> found = new ArrayList<>();
+        List<PreparedTombstone> found = new ArrayList<>();
         for (Map.Entry<StreamIdWithPartitionKey, RetentionPolicy> entry : due.entrySet()) {
             RetentionPolicy rule = entry.getValue();
             // Use the stream's current end, so that one tombstone catches up after a delay.
@@ -188,7 +189,7 @@ final class CountRetentionTask {
         RetentionPolicy rule = backfillCursors.keySet().iterator().next();
         StreamListCursor pages = Objects.requireNonNull(backfillCursors.get(rule));
         long excess = RetentionPolicy.excessOf(rule.count());
-        List<TombstoneWriter.PreparedTombstone> found = new ArrayList<>();
+        List<PreparedTombstone> found = new ArrayList<>();
         for (ListedStream stream : pages.peek(STEP_STREAMS)) {
             if (stream.events() >= rule.count() + excess) {
                 long before = stream.lastVersion() + 1 - rule.count();
@@ -220,15 +221,10 @@ final class CountRetentionTask {
             StreamIdWithPartitionKey stream,
             long before,
             long minEvents,
-            List<TombstoneWriter.PreparedTombstone> found)
+            List<PreparedTombstone> found)
             throws IOException, RetentionException {
-        if (!RetentionPolicyMatcher.includes(node, rules, rule, stream)) {
-            return;
-        }
-        TombstoneWriter.PreparedTombstone tombstone =
-                trimPlanner.before(rule, stream, before, minEvents);
-        if (tombstone != null) {
-            found.add(tombstone);
+        if (rules.appliesTo(rule, stream, node)) {
+            trimPlanner.before(rule, stream, before, minEvents).ifPresent(found::add);
         }
     }
 }

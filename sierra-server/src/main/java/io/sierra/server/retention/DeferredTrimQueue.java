@@ -1,6 +1,7 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
+import io.sierra.server.retention.TombstoneWriter.PreparedTombstone;
 import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -69,7 +70,7 @@ final class DeferredTrimQueue {
             }
         }
         PolicySet rules = policyStore.rules(); // at least as recent as the requests
-        List<TombstoneWriter.PreparedTombstone> found = new ArrayList<>();
+        List<PreparedTombstone> found = new ArrayList<>();
         trimPlanner.beginBatch();
         FailureCollector failures = new FailureCollector();
         taken.forEach((stream, request) -> {
@@ -85,18 +86,19 @@ final class DeferredTrimQueue {
             PolicySet rules,
             StreamIdWithPartitionKey stream,
             RetentionManager.Wish request,
-            List<TombstoneWriter.PreparedTombstone> found)
+            List<PreparedTombstone> found)
             throws IOException, RetentionException {
         RetentionPolicy rule = rules.of(stream.id());
         if (rule == null
                 || rule.keep() != RetentionPolicy.Keep.ASKED
-                || !RetentionPolicyMatcher.includes(node, rules, rule, stream)) {
+                || !rules.appliesTo(rule, stream, node)) {
             return false;
         }
         long before = Math.max(0, request.firstVersionToKeep());
         long kept = Math.max(0, trimPlanner.nextVersion(stream) - before);
-        TombstoneWriter.PreparedTombstone tombstone =
-                trimPlanner.before(rule, stream, before, RetentionPolicy.excessOf(kept));
-        return tombstone != null && found.add(tombstone);
+        return trimPlanner
+                .before(rule, stream, before, RetentionPolicy.excessOf(kept))
+                .map(found::add)
+                .orElse(false);
     }
 }

@@ -7,6 +7,7 @@ import io.sierra.consumers.groups.CheckpointStreams;
 import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.id.SystemStreams;
+import io.sierra.server.retention.TombstoneWriter.PreparedTombstone;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.meta.FormatFeatures;
@@ -155,7 +156,7 @@ final class DeletedGroupCleaner {
 
     private void cleanPage(PolicySet rules, List<ListedStream> page)
             throws IOException, RetentionException {
-        List<TombstoneWriter.PreparedTombstone> found = new ArrayList<>();
+        List<PreparedTombstone> found = new ArrayList<>();
         for (ListedStream stream : page) {
             try {
                 addTombstone(stream, found);
@@ -168,7 +169,7 @@ final class DeletedGroupCleaner {
         }
     }
 
-    private void addTombstone(ListedStream listed, List<TombstoneWriter.PreparedTombstone> found)
+    private void addTombstone(ListedStream listed, List<PreparedTombstone> found)
             throws IOException, RetentionException {
         if (TimeUnit.NANOSECONDS.toMillis(listed.lastNanos()) < examinedMillis[listed.partitionId()]
                 || !isDeleted(listed)
@@ -178,11 +179,9 @@ final class DeletedGroupCleaner {
         StreamIdWithPartitionKey stream = StreamIdWithPartitionKey.of(listed);
         if (passTrims) {
             long end = listed.lastVersion() + 1;
-            TombstoneWriter.PreparedTombstone tombstone =
-                    trimPlanner.before(/* rule= */ null, stream, end, /* minEvents= */ 1);
-            if (tombstone != null) {
-                found.add(tombstone);
-            }
+            trimPlanner
+                    .before(/* rule= */ null, stream, end, /* minEvents= */ 1)
+                    .ifPresent(found::add);
         } else if (mayTrim()) {
             partitions.clear(); // the next pass starts over
         } else {

@@ -3,6 +3,7 @@ package io.sierra.server.retention;
 import io.sierra.cluster.Node;
 import io.sierra.consumers.groups.CheckpointStreams;
 import io.sierra.protocol.id.SystemStreams;
+import io.sierra.server.retention.TombstoneWriter.PreparedTombstone;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.meta.FormatFeatures;
@@ -59,7 +60,7 @@ final class GroupStateHistoryTrimmer {
             pages = new StreamListCursor(node, SystemStreams.GROUP_PREFIX, this::canTrim);
         }
         pass = null; // after a failure, the next pass starts from the beginning
-        List<TombstoneWriter.PreparedTombstone> found = new ArrayList<>();
+        List<PreparedTombstone> found = new ArrayList<>();
         for (ListedStream listed : pages.next(STEP_STREAMS)) {
             StreamIdWithPartitionKey stream = StreamIdWithPartitionKey.of(listed);
             if (listed.events() > MIN_TRIMMED_STATES
@@ -68,11 +69,9 @@ final class GroupStateHistoryTrimmer {
                             || CheckpointStreams.hasRetries(
                                     node, stream.id(), MIN_TRIMMED_STATES))) {
                 long end = CheckpointStreams.trimmableEndVersion(node, stream.id());
-                TombstoneWriter.PreparedTombstone tombstone =
-                        trimPlanner.before(/* rule= */ null, stream, end, MIN_TRIMMED_STATES);
-                if (tombstone != null) {
-                    found.add(tombstone);
-                }
+                trimPlanner
+                        .before(/* rule= */ null, stream, end, MIN_TRIMMED_STATES)
+                        .ifPresent(found::add);
             }
         }
         if (tombstoneWriter.write(rules, found) && pages.hasMore()) {

@@ -49,8 +49,7 @@ final class OldestEventTimeEstimator {
             for (ListedStream stream : pages.next(MAX_READ)) {
                 if (read < MAX_READ
                         && visibility.mayRead(stream.streamId())
-                        && RetentionPolicyMatcher.includes(
-                                node, rules, rule, StreamIdWithPartitionKey.of(stream))) {
+                        && rules.appliesTo(rule, StreamIdWithPartitionKey.of(stream), node)) {
                     read++;
                     OptionalLong first = millisFrom(node, stream, /* version= */ 0);
                     oldest = Math.min(oldest, first.orElse(Long.MAX_VALUE));

@@ -101,8 +101,7 @@ final class PolicyDryRun {
             kept = Math.max(policy.count(), stream.lastVersion() + 1 - needed);
         }
         if (stream.events() > kept
-                && RetentionPolicyMatcher.includes(
-                        node, changed, policy, StreamIdWithPartitionKey.of(stream))) {
+                && changed.appliesTo(policy, StreamIdWithPartitionKey.of(stream), node)) {
             streams++;
             events += stream.events() - kept;
             if (sample.size() < SAMPLE_STREAMS && !sample.contains(stream.streamId())) {

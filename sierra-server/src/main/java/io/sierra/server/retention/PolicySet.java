@@ -2,7 +2,9 @@ package io.sierra.server.retention;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * All retention policies of a store at one time. The policy with the longest pattern that matches a
  * stream applies. The stream {@code order-1~}, which holds the snapshots of {@code order-1},
  * follows the policy of {@code order-1}, unless a policy names it itself; see also {@link
- * RetentionPolicyMatcher}.
+ * #appliesTo}.
  */
 final class PolicySet {
 
@@ -121,6 +123,28 @@ final class PolicySet {
                         !match.isInherited || match.rule.equals(of(match.name, match.name.length)))
                 .map(match -> match.pattern)
                 .toList();
+    }
+
+    /**
+     * Decides whether a retention policy may delete from a stream.
+     *
+     * <p>The snapshots of a stream such as {@code order-1} are stored in {@code order-1~}. {@link
+     * #of} assigns that stream to the policy of {@code order-1} by its name alone, because a
+     * deletion by prefix can exempt streams only by name. The policy deletes from {@code order-1~}
+     * only if the stream really holds the snapshots, that is, if {@code order-1} exists under the
+     * same partition key.
+     */
+    boolean appliesTo(RetentionPolicy policy, StreamIdWithPartitionKey stream, Node node)
+            throws IOException {
+        if (!policy.equals(of(stream.id()))) {
+            return false;
+        }
+        if (policy.isPrefix() || policy.name().equals(stream.id().toString())) {
+            return true;
+        }
+        long watermark = node.reader().watermark(node.partitioning().partitionOf(stream.key()));
+        return node.reader().streamVersion(StreamId.of(policy.name()), stream.key(), watermark)
+                >= 0;
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.sierra.cluster.Node;
 import io.sierra.consumers.groups.GroupException;
 import io.sierra.consumers.groups.ParkedStreamFinder;
 import io.sierra.consumers.streamgroups.StreamGroupManager;
+import io.sierra.server.retention.TombstoneWriter.PreparedTombstone;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.FirstEventReader;
@@ -11,6 +12,7 @@ import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -66,25 +68,27 @@ final class TrimPlanner {
 
     /**
      * Returns a tombstone for the events before {@code version} that no consumer group needs, or
-     * null if there are fewer than {@code minEvents} such events.
+     * empty if there are fewer than {@code minEvents} such events.
      *
      * @param rule the policy that requires the trim; null for a system stream
      */
-    TombstoneWriter.@Nullable PreparedTombstone before(
+    Optional<PreparedTombstone> before(
             @Nullable RetentionPolicy rule,
             StreamIdWithPartitionKey stream,
             long version,
             long minEvents)
             throws IOException, RetentionException {
-        TombstoneWriter.PreparedTombstone tombstone =
-                regardlessOfGroups(rule, stream, version, minEvents);
+        PreparedTombstone tombstone = regardlessOfGroups(rule, stream, version, minEvents);
         if (tombstone == null || rule == null) {
-            return tombstone;
+            return Optional.ofNullable(tombstone);
         }
         long needed =
                 Math.min(firstVersionNeededByGroups(rule, stream), firstParkedVersion(stream));
         needed = Math.min(needed, RetainedSnapshotFinder.firstVersion(node, rule, stream));
-        return needed >= version ? tombstone : regardlessOfGroups(rule, stream, needed, minEvents);
+        return Optional.ofNullable(
+                needed >= version
+                        ? tombstone
+                        : regardlessOfGroups(rule, stream, needed, minEvents));
     }
 
     private long firstParkedVersion(StreamIdWithPartitionKey stream)
@@ -110,7 +114,7 @@ final class TrimPlanner {
                 : Long.MAX_VALUE;
     }
 
-    private TombstoneWriter.@Nullable PreparedTombstone regardlessOfGroups(
+    private @Nullable PreparedTombstone regardlessOfGroups(
             @Nullable RetentionPolicy rule,
             StreamIdWithPartitionKey stream,
             long version,
@@ -131,7 +135,7 @@ final class TrimPlanner {
                         /* user= */ null);
         return trim == null || trim.eventCount() < minEvents
                 ? null
-                : TombstoneWriter.PreparedTombstone.of(
+                : PreparedTombstone.of(
                         rule,
                         rule != null && rule.keep() == RetentionPolicy.Keep.DAYS
                                 ? trim.withAgeRetentionFlag()
@@ -140,11 +144,16 @@ final class TrimPlanner {
 
     /** Returns the sequence of the stream's oldest event, or {@link Long#MAX_VALUE} if none. */
     long firstSequence(StreamIdWithPartitionKey stream) throws IOException {
+        return firstSequenceIn(stream, ScanRange.ascending(0, Long.MAX_VALUE));
+    }
+
+    private long firstSequenceIn(StreamIdWithPartitionKey stream, ScanRange versions)
+            throws IOException {
         return FirstEventReader.readFromStream(
                         node.reader(),
                         stream.id(),
                         stream.key(),
-                        ScanRange.ascending(0, Long.MAX_VALUE),
+                        versions,
                         watermarkOf(stream),
                         EventView::partitionSequence)
                 .orElse(Long.MAX_VALUE);
@@ -156,16 +165,7 @@ final class TrimPlanner {
         long high = nextVersion(stream);
         while (low < high) {
             long middle = (low + high) >>> 1;
-            long found =
-                    FirstEventReader.readFromStream(
-                                    node.reader(),
-                                    stream.id(),
-                                    stream.key(),
-                                    ScanRange.ascending(middle, high - 1),
-                                    watermarkOf(stream),
-                                    EventView::partitionSequence)
-                            .orElse(Long.MAX_VALUE);
-            if (found < sequence) {
+            if (firstSequenceIn(stream, ScanRange.ascending(middle, high - 1)) < sequence) {
                 low = middle + 1;
             } else {
                 high = middle;
