@@ -22,29 +22,13 @@ final class OptionTypes {
     /** Examples for error messages about cluster addresses. */
     static final String CLUSTER_ADDRESSES = "10.0.0.1:7000 or /ip4/10.0.0.1/tcp/7000";
 
-    private static final Set<RawSettingValue.Form> ONE_VALUE =
-            Set.of(RawSettingValue.Form.TEXT, RawSettingValue.Form.LITERAL);
-
     private static final Set<RawSettingValue.Form> TEXT_OR_LIST =
             Set.of(RawSettingValue.Form.TEXT, RawSettingValue.Form.LIST);
 
     private OptionTypes() {}
 
-    private record SimpleValueType<T>(
-            String allowed, Set<RawSettingValue.Form> forms, Function<String, T> parser)
-            implements OptionType<T> {
-        SimpleValueType(String allowed, Function<String, T> parser) {
-            this(allowed, ONE_VALUE, parser);
-        }
-
-        @Override
-        public T parse(String text) {
-            return parser.apply(text.strip());
-        }
-    }
-
     static OptionType<String> zone() {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "a name of up to 63 letters, digits, dots, hyphens and underscores",
                 text -> {
                     if (!text.matches("[\\w.-]{0,63}")) {
@@ -55,7 +39,7 @@ final class OptionTypes {
     }
 
     static OptionType<Boolean> bool() {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "true or false",
                 text ->
                         switch (text.toLowerCase(Locale.ROOT)) {
@@ -68,13 +52,13 @@ final class OptionTypes {
     /** An integer in an inclusive range; {@code unit} may be empty. */
     static OptionType<Integer> integer(int min, int max, String unit) {
         String ofUnit = unit.isEmpty() ? "" : " of " + unit;
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "a whole number" + ofUnit + ", " + min + " to " + max,
                 text -> Math.toIntExact(inRange(Long.parseLong(text), min, max)));
     }
 
     static OptionType<Long> bytes(long min, long max) {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "a size, "
                         + ByteSize.format(min)
                         + " to "
@@ -89,7 +73,7 @@ final class OptionTypes {
 
     static <E extends Enum<E>> OptionType<E> oneOf(Class<E> type, Function<E, String> name) {
         List<E> constants = List.of(type.getEnumConstants());
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 constants.stream().map(name).collect(Collectors.joining(", ")),
                 text ->
                         constants.stream()
@@ -99,7 +83,7 @@ final class OptionTypes {
     }
 
     static OptionType<Path> path() {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "a path",
                 Set.of(RawSettingValue.Form.TEXT), // as a number, 0100 would name another directory
                 text -> {
@@ -111,24 +95,18 @@ final class OptionTypes {
     }
 
     static OptionType<HostAndPort> address() {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "an address and a port like 0.0.0.0:9090 or [::1]:9090", HostAndPort::parse);
     }
 
     /** Returns a type that accepts a value of {@code type}, or {@value #OFF} for no value. */
     static <T> OptionType<Optional<T>> offOr(OptionType<T> type) {
-        return new SimpleValueType<>(
-                type.allowed() + ", or \"off\"",
-                type.forms(),
-                text ->
-                        text.equalsIgnoreCase(OFF)
-                                ? Optional.empty()
-                                : Optional.of(type.parse(text)));
+        return keywordOr(OFF, type);
     }
 
     /** A cluster address, or empty if the server should choose. The address is parsed on use. */
     static OptionType<Optional<String>> clusterAddress() {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "an address, or \"auto\"",
                 text ->
                         ClusterAddressParser.isAutomatic(text)
@@ -138,7 +116,7 @@ final class OptionTypes {
 
     /** A list of cluster addresses: an array in files, comma-separated elsewhere. */
     static OptionType<List<HostAndPort>> clusterAddresses() {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "a list of addresses like " + CLUSTER_ADDRESSES,
                 TEXT_OR_LIST,
                 text ->
@@ -153,7 +131,7 @@ final class OptionTypes {
     /** Returns the type of an optional path. An empty string means no path. */
     static OptionType<Optional<Path>> pathOrNone() {
         OptionType<Path> path = path();
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 path.allowed(),
                 path.forms(),
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(path.parse(text)));
@@ -161,7 +139,7 @@ final class OptionTypes {
 
     /** Returns the type of an optional secret, never displayed. An empty string means none. */
     static OptionType<Optional<String>> secret() {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "a string",
                 Set.of(RawSettingValue.Form.TEXT), // a number would lose its original spelling
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(text));
@@ -169,7 +147,7 @@ final class OptionTypes {
 
     /** A set of words: an array in files, comma-separated elsewhere. */
     static OptionType<Set<String>> words() {
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "a list of words",
                 TEXT_OR_LIST,
                 text ->
@@ -183,7 +161,7 @@ final class OptionTypes {
     /** A list of ids: an array in files, comma-separated elsewhere. */
     static OptionType<List<Integer>> ids() {
         OptionType<Integer> id = integer(0, 65_535, "");
-        return new SimpleValueType<>(
+        return new OptionType<>(
                 "a list of ids, 0 to 65535",
                 Set.of(
                         RawSettingValue.Form.TEXT,
@@ -197,11 +175,15 @@ final class OptionTypes {
 
     /** Returns a type that accepts a value of {@code type}, or {@value #AUTO} for no value. */
     static <T> OptionType<Optional<T>> autoOr(OptionType<T> type) {
-        return new SimpleValueType<>(
-                type.allowed() + ", or \"auto\"",
+        return keywordOr(AUTO, type);
+    }
+
+    private static <T> OptionType<Optional<T>> keywordOr(String keyword, OptionType<T> type) {
+        return new OptionType<>(
+                type.allowed() + ", or \"" + keyword + "\"",
                 type.forms(),
                 text ->
-                        text.equalsIgnoreCase(AUTO)
+                        text.equalsIgnoreCase(keyword)
                                 ? Optional.empty()
                                 : Optional.of(type.parse(text)));
     }

@@ -79,5 +79,15 @@ public sealed interface Request
         public Follow withResumePositions(Supplier<List<ConsumerPosition>> stored) {
             return new Follow(streams, isConsumer, latest, stored, begin);
         }
+
+        /** Returns a request that also runs an action, once this request has been accepted. */
+        public Follow andThen(Runnable action) {
+            Runnable both =
+                    () -> {
+                        begin.run();
+                        action.run();
+                    };
+            return new Follow(streams, isConsumer, latest, positions, both);
+        }
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.server.commands.subscriptions;
 import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
 
 /**
@@ -10,7 +11,7 @@ import io.sierra.server.connection.Request;
  * [BLOCK <ms>] [NAMES <n> <event name> …] [CONTAINS <text>] [FIELDS <n> <field> …] [STREAMPREFIX
  * <prefix>] PARTITIONS <partition> … <sequence> …}.
  */
-final class PartitionPollCommand extends AbstractSubscriptionCommand {
+final class PartitionPollCommand implements ServerCommand {
 
     private final StartBeyondEndWarning ahead = new StartBeyondEndWarning();
     private final SystemRecordSkipper skipper = new SystemRecordSkipper();
@@ -32,6 +33,6 @@ final class PartitionPollCommand extends AbstractSubscriptionCommand {
                         poll.fields(),
                         poll.namesPendingStreams() ? null : skipper,
                         client);
-        return then(request, () -> ahead.check(command, client.node(), client.session().id()));
+        return request.andThen(() -> ahead.check(command, client.node(), client.session().id()));
     }
 }

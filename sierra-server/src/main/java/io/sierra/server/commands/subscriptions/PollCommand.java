@@ -2,6 +2,7 @@ package io.sierra.server.commands.subscriptions;
 
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
 
 /**
@@ -9,7 +10,7 @@ import io.sierra.server.connection.Request;
  * <field> …] [PARTITION_KEY <uuid>] STREAMS <stream_id> … <version> …}: reads events, optionally
  * blocking until one arrives.
  */
-final class PollCommand extends AbstractSubscriptionCommand {
+final class PollCommand implements ServerCommand {
     @Override
     public String transactionRejectionHint() {
         return "; use ESCAN to read inside a transaction";

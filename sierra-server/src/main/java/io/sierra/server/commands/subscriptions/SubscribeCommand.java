@@ -5,6 +5,7 @@ import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
 
 /**
@@ -14,7 +15,7 @@ import io.sierra.server.connection.Request;
  * EPSUB <*|partition|partition,…|first-last> [FROM LATEST | FROM <sequence> | FROM TIME <time> |
  * FROM MAP <partition_id>=<sequence> … [DEFAULT <sequence>]] [WINDOW <n>] [WITH <option> …]}.
  */
-final class SubscribeCommand extends AbstractSubscriptionCommand {
+final class SubscribeCommand implements ServerCommand.NonTransactional {
 
     private final StartBeyondEndWarning ahead = new StartBeyondEndWarning();
 
@@ -29,8 +30,7 @@ final class SubscribeCommand extends AbstractSubscriptionCommand {
         if (group == null) {
             Request.Follow request = ClientSubscriptionManager.request(command, client);
             return command instanceof SubscribePartitions partitions
-                    ? then(
-                            request,
+                    ? request.andThen(
                             () -> ahead.check(partitions, client.node(), client.session().id()))
                     : request;
         }
