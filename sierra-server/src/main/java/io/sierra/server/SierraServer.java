@@ -134,7 +134,7 @@ public final class SierraServer implements AutoCloseable {
                     ClientListener.start(
                             node,
                             options,
-                            AccessControl.open(
+                            new AccessControl(
                                     node,
                                     access,
                                     options.requests().readsLocally(),

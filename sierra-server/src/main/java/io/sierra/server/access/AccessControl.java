@@ -56,7 +56,13 @@ public final class AccessControl implements AutoCloseable {
     /** Whether the default user was locked at the last change of the stream. */
     private boolean wasDefaultLocked;
 
-    private AccessControl(
+    /**
+     * Opens a node's user accounts, whose memory counts against {@code budget}. Throws, with the
+     * location, if the users file is invalid.
+     *
+     * @param readsLocally true if the node relies on its last known users without a confirmation
+     */
+    public AccessControl(
             Node node,
             AccessControlOptions options,
             boolean readsLocally,
@@ -102,22 +108,6 @@ public final class AccessControl implements AutoCloseable {
                     UserAccountStream.NO_PASSWORD);
         }
         wasDefaultLocked = isLocked;
-    }
-
-    /**
-     * Opens a node's user accounts, whose memory counts against {@code budget}. Throws, with the
-     * location, if the users file is invalid.
-     *
-     * @param readsLocally true if the node relies on its last known users without a confirmation
-     */
-    public static AccessControl open(
-            Node node,
-            AccessControlOptions options,
-            boolean readsLocally,
-            CommandTable table,
-            StateMemoryBudget budget)
-            throws IOException {
-        return new AccessControl(node, options, readsLocally, table, budget);
     }
 
     private static CommandPermissions preLoadPermissionsOf(AclCommandCatalog commands) {

@@ -23,8 +23,10 @@ import org.slf4j.LoggerFactory;
  * Reads and writes the local file that caches the user accounts, so that logins work at startup
  * before the store has loaded. The file has a checksum, because a truncated copy without the
  * default user would leave the server open to everyone.
+ *
+ * @param file null for a cache that keeps nothing
  */
-final class UserCacheFile {
+record UserCacheFile(@Nullable Path file, AclFileFormat lines) {
     private static final Logger LOG = LoggerFactory.getLogger(UserCacheFile.class);
 
     /** The first line, which shows that a missing checksum is not due to an earlier release. */
@@ -35,15 +37,6 @@ final class UserCacheFile {
             Pattern.compile("^# " + VERSION_LABEL + "(\\d{1,18})$", Pattern.MULTILINE);
 
     private static final String LOGIN_REQUIRED = "The store requires a login.";
-
-    private final @Nullable Path file;
-    private final AclFileFormat lines;
-
-    /** Creates a cache in {@code file}, or one that keeps nothing if that is null. */
-    UserCacheFile(@Nullable Path file, AclFileFormat lines) {
-        this.file = file;
-        this.lines = lines;
-    }
 
     /** Returns the cached list, unless the file is missing or corrupt. */
     Optional<UserList> read() {

@@ -32,8 +32,8 @@ final class FailurePrinter {
     static void print(Exception failure, PrintWriter err) {
         String text =
                 switch (failure) {
-                    case SettingsException settings -> String.valueOf(settings.getMessage());
-                    case CommandFailedException failed -> String.valueOf(failed.getMessage());
+                    case SettingsException _, CommandFailedException _ ->
+                            String.valueOf(failure.getMessage());
                     case AccessDeniedException denied ->
                             "permission denied: "
                                     + denied.getFile()
@@ -41,10 +41,10 @@ final class FailurePrinter {
                     case NoSuchFileException missing -> missing.getFile() + ": no such file";
                     case FileAlreadyExistsException file when file.getReason() == null ->
                             file.getFile() + ": file exists";
-                    case FileSystemException system -> String.valueOf(system.getMessage());
-                    case StorageUnavailableException unreachable ->
-                            String.valueOf(unreachable.getMessage());
-                    case WrongSettingException setting -> String.valueOf(setting.getMessage());
+                    case FileSystemException _,
+                            StorageUnavailableException _,
+                            WrongSettingException _ ->
+                            String.valueOf(failure.getMessage());
                     case IOException io when io.getClass() == IOException.class ->
                             String.valueOf(io.getMessage());
                     case IOException io when io.getClass().getName().startsWith("io.sierra.") ->

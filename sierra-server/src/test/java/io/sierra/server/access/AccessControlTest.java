@@ -38,7 +38,7 @@ final class AccessControlTest {
     }
 
     private AccessControl open(AccessControlOptions options) throws IOException {
-        return AccessControl.open(
+        return new AccessControl(
                 node,
                 options,
                 /* readsLocally= */ false,

@@ -47,7 +47,7 @@ final class TrimPermissionWarningTest {
 
     private void assertWarnsAtStartup(AccessControlOptions options) throws IOException {
         try (AccessControl access =
-                AccessControl.open(
+                new AccessControl(
                         node,
                         options,
                         /* readsLocally= */ false,
@@ -74,7 +74,7 @@ final class TrimPermissionWarningTest {
     @Test
     void startup_withStoredUsers_warnsAboutUsersWhoCanTrim() throws Exception {
         try (AccessControl access =
-                AccessControl.open(
+                new AccessControl(
                         node,
                         AccessControlOptions.OPEN,
                         /* readsLocally= */ false,

@@ -31,7 +31,7 @@ final class ClientPermissionsTest {
     @BeforeEach
     void open() throws IOException, AclRuleException {
         access =
-                AccessControl.open(
+                new AccessControl(
                         node,
                         new AccessControlOptions(null, null, null, /* isProtected= */ true),
                         /* readsLocally= */ false,

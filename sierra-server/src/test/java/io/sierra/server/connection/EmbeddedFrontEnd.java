@@ -61,7 +61,7 @@ public final class EmbeddedFrontEnd {
                         ConfigGetValues.NONE,
                         new StateMemoryBudget(options.buffers().memoryBytes()));
         AccessControl access =
-                AccessControl.open(
+                new AccessControl(
                         node,
                         AccessControlOptions.OPEN,
                         /* readsLocally= */ false,

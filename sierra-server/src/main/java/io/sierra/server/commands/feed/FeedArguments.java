@@ -176,10 +176,8 @@ final class FeedArguments {
             blockMillis = words.takeNumber("milliseconds after BLOCK");
         } else if (words.takeKeyword("FORMAT")) {
             ArgumentCursor.requireNotDuplicate(!isJson, "FORMAT");
-            isJson = words.takeKeyword("JSON");
-            if (!isJson) {
-                throw words.unexpectedArgumentError("JSON after FORMAT");
-            }
+            words.requireKeyword("JSON", "JSON after FORMAT");
+            isJson = true;
         } else if (words.takeKeyword("FIELDS")) {
             fields = EventFormatOptionParser.takeFields(words, fields);
         } else {

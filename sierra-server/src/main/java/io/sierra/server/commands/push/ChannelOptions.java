@@ -90,14 +90,12 @@ public final class ChannelOptions {
 
     /** Returns the start position, which defaults to LATEST. */
     public Start startPosition() {
-        Start given = from;
-        return given == null ? new Start.Latest() : given;
+        return from == null ? new Start.Latest() : from;
     }
 
     /** Returns the window, which is at least 1. */
     public long window() {
-        Long given = window;
-        return given == null || given == 0 ? UNLIMITED : given;
+        return window == null || window == 0 ? UNLIMITED : window;
     }
 
     public @Nullable PartitionKey partitionKey() {

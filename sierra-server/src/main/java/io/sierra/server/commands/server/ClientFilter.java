@@ -45,8 +45,7 @@ final class ClientFilter {
 
     /** Returns the value of {@code SKIPME}, or {@code otherwise} if it was not given. */
     boolean skipsMe(boolean otherwise) {
-        Boolean given = skipsMe;
-        return given == null ? otherwise : given;
+        return skipsMe == null ? otherwise : skipsMe;
     }
 
     /** Parses an option and its value, and returns the index of the next option. */

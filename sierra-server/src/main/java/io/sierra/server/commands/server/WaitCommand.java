@@ -28,10 +28,7 @@ final class WaitCommand implements ServerCommand {
     /** Validates the arguments on execution, so that they do not abort a transaction. */
     private static void answer(ArgumentCursor words, CommandDispatcher client) {
         var _ = RedisIntegerParser.take(words);
-        long timeoutMillis = RedisIntegerParser.take(words, "timeout");
-        if (timeoutMillis < 0) {
-            throw new CommandRejectedException("ERR timeout is negative");
-        }
+        long timeoutMillis = RedisIntegerParser.takeTimeout(words);
         if (timeoutMillis > Long.MAX_VALUE - System.currentTimeMillis()) {
             throw new CommandRejectedException("ERR timeout is out of range");
         }

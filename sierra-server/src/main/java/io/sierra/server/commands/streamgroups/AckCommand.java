@@ -178,16 +178,9 @@ final class AckCommand extends AbstractStreamGroupCommand {
      * Replies with the number of entries that a transaction acknowledged. If the transaction was a
      * deduplicated retry, also acknowledges the entries that are pending again.
      */
-    private static final class StoredAckCall implements GroupCall {
-        private final GroupCallReply reply;
-        private final GroupRequest.Acknowledge request;
-        private final long version;
-
-        StoredAckCall(GroupCallReply reply, GroupRequest.Acknowledge request, long version) {
-            this.reply = reply;
-            this.request = request;
-            this.version = version;
-        }
+    private record StoredAckCall(
+            GroupCallReply reply, GroupRequest.Acknowledge request, long version)
+            implements GroupCall {
 
         @Override
         public @Nullable GroupRequest planRequest(CallBatch round) {

@@ -40,9 +40,9 @@ final class ReadGroupCommand extends AbstractStreamGroupCommand {
             } else if (takeOption(words, "COUNT")) {
                 count = takeNumber(words, NO_INTEGER);
             } else if (takeOption(words, "BLOCK")) {
-                blockMillis = takeMillis(words, "timeout", "is negative");
+                blockMillis = RedisIntegerParser.takeTimeout(words);
             } else if (takeOption(words, "CLAIM")) {
-                minIdleMillis = takeMillis(words, "min-idle-time", "must be a positive integer");
+                minIdleMillis = takeMinIdleTime(words);
             } else if (words.takeKeyword("NOACK")) {
                 needsNoAck = true;
             } else {
@@ -80,10 +80,10 @@ final class ReadGroupCommand extends AbstractStreamGroupCommand {
                 streams, IntStream::empty, () -> begin(args, sources, heldBytes, client));
     }
 
-    private static long takeMillis(ArgumentCursor words, String name, String ifNegative) {
-        long millis = RedisIntegerParser.take(words, name);
+    private static long takeMinIdleTime(ArgumentCursor words) {
+        long millis = RedisIntegerParser.take(words, "min-idle-time");
         if (millis < 0) {
-            throw new CommandRejectedException("ERR " + name + " " + ifNegative);
+            throw new CommandRejectedException("ERR min-idle-time must be a positive integer");
         }
         return millis;
     }

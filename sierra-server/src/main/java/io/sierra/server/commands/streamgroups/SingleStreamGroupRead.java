@@ -19,12 +19,13 @@ import org.jspecify.annotations.Nullable;
  * The part of an {@code XREADGROUP} command that reads one of the requested streams. It runs on the
  * thread that serves that stream's consumer groups.
  */
-final class SingleStreamGroupRead implements GroupCall {
-    private final RequestedStream source;
-    private final GroupRequest.Take take;
-    private final Mode mode;
-    private final GroupCallReply reply;
-    private final Consumer<Result> receiver;
+record SingleStreamGroupRead(
+        RequestedStream source,
+        GroupRequest.Take take,
+        Mode mode,
+        GroupCallReply reply,
+        Consumer<Result> receiver)
+        implements GroupCall {
 
     enum Mode {
         /** Reports what the stream has to offer, and changes nothing. */
@@ -47,19 +48,6 @@ final class SingleStreamGroupRead implements GroupCall {
     record Delivered(RespBuffer entries) implements Result {}
 
     record Failed(String error) implements Result {}
-
-    SingleStreamGroupRead(
-            RequestedStream source,
-            GroupRequest.Take take,
-            Mode mode,
-            GroupCallReply reply,
-            Consumer<Result> receiver) {
-        this.source = source;
-        this.take = take;
-        this.mode = mode;
-        this.reply = reply;
-        this.receiver = receiver;
-    }
 
     BlockedConsumer asWaiter(CompletableFuture<Boolean> ticket) {
         return new BlockedConsumer(take, this, ticket);

@@ -34,7 +34,7 @@ final class ReadCommand implements ServerCommand.NonTransactional {
             if (words.remaining() > 1 && words.takeKeyword("COUNT")) {
                 count = RedisIntegerParser.take(words);
             } else if (words.remaining() > 1 && words.takeKeyword("BLOCK")) {
-                blockMillis = takeTimeout(words);
+                blockMillis = RedisIntegerParser.takeTimeout(words);
             } else {
                 throw unknownOption(words);
             }
@@ -70,14 +70,6 @@ final class ReadCommand implements ServerCommand.NonTransactional {
             }
         }
         return new CommandRejectedException("ERR syntax error");
-    }
-
-    private static long takeTimeout(ArgumentCursor words) {
-        long millis = RedisIntegerParser.take(words, "timeout");
-        if (millis < 0) {
-            throw new CommandRejectedException("ERR timeout is negative");
-        }
-        return millis;
     }
 
     private static List<StreamId> takeStreamIds(ArgumentCursor words) {

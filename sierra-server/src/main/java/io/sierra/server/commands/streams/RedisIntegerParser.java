@@ -29,6 +29,14 @@ public final class RedisIntegerParser {
         }
     }
 
+    public static long takeTimeout(ArgumentCursor words) {
+        long millis = take(words, "timeout");
+        if (millis < 0) {
+            throw new CommandRejectedException("ERR timeout is negative");
+        }
+        return millis;
+    }
+
     private static CommandRejectedException noInteger(String name) {
         return new CommandRejectedException("ERR " + name + " is not an integer or out of range");
     }
