@@ -57,7 +57,6 @@ public final class ClusterInfoSection {
         this.node = node;
     }
 
-    /** Samples the leader changes. */
     void onTick(long nowNanos) {
         Cluster cluster = node.cluster();
         if (cluster != null) {

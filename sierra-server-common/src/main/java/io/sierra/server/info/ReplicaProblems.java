@@ -35,7 +35,6 @@ public final class ReplicaProblems {
         }
     }
 
-    /** Reads the problems from the text of {@code INFO cluster}. */
     public static ReplicaProblems parse(String info) {
         return new ReplicaProblems(
                 FIELD.matcher(info).results().map(ReplicaProblems::problemOf).toList());
@@ -91,7 +90,6 @@ public final class ReplicaProblems {
         return offlineByNode.keySet().stream().anyMatch(this::hasCorruptReplicaOn);
     }
 
-    /** Returns true if corruption has taken a replica on a node offline. */
     public boolean hasCorruptReplicaOn(int node) {
         return of(node).stream()
                 .anyMatch(it -> it.knownRemedy().isPresent() && !it.partitions().isEmpty());

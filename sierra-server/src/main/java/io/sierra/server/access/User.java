@@ -174,7 +174,6 @@ public record User(
         return shortest;
     }
 
-    /** Returns true if one read pattern covers all streams with this prefix. */
     @Override
     public boolean mayReadAllWithPrefix(byte[] prefix) {
         return streams.stream()
@@ -225,17 +224,14 @@ public record User(
         return channels.stream().anyMatch(p -> p.isEverything() || p.text().equals(pattern));
     }
 
-    /** Returns the stream permissions as space-separated ACL rules. */
     public String streamAclRules() {
         return streams.stream().map(AclNamePattern::streamRule).collect(Collectors.joining(" "));
     }
 
-    /** Returns the channel permissions as space-separated ACL rules. */
     public String channelAclRules() {
         return channels.stream().map(p -> "&" + p.text()).collect(Collectors.joining(" "));
     }
 
-    /** Returns the command permissions as space-separated ACL rules. */
     public String commandAclRules() {
         return commands.text();
     }

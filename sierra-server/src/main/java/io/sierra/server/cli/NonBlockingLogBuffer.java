@@ -66,7 +66,6 @@ final class NonBlockingLogBuffer extends OutputStream {
         }
     }
 
-    /** Waits until all entries are written, or until the timeout. */
     void awaitWritten(Duration timeout) {
         long endNanos = System.nanoTime() + timeout.toNanos();
         while (bufferedBytes.get() > 0 && System.nanoTime() - endNanos < 0) {

@@ -98,7 +98,6 @@ public final class ArgumentCursor {
         }
     }
 
-    /** Returns true if the request is the HELP subcommand of a command with subcommands. */
     public boolean isHelp() {
         return request.count() == 2
                 && request.isKeyword(1, "HELP")
@@ -373,7 +372,6 @@ public final class ArgumentCursor {
         return key;
     }
 
-    /** Consumes the required key after the option {@code PARTITION_KEY}. */
     public PartitionKey takePartitionKeyOptionValue() {
         PartitionKey key = takeKey();
         if (key == null) {

@@ -33,7 +33,6 @@ public interface ServerCommand {
         return null;
     }
 
-    /** Returns true if the command runs immediately between MULTI and EXEC. */
     default boolean runsImmediatelyInTransaction() {
         return false;
     }

@@ -44,7 +44,6 @@ public final class Transaction {
         this.reply = new TransactionReply(client);
     }
 
-    /** Returns true between MULTI and EXEC. */
     public boolean isOpen() {
         return queue != null;
     }

@@ -35,7 +35,6 @@ final class InputBuffer {
         return remainder == null ? 0 : remainder.readableBytes();
     }
 
-    /** Releases unused buffer capacity. */
     void trim() {
         ByteBuf remainder = bytes;
         if (remainder == null || remainder.readableBytes() > SMALL_REMAINDER_BYTES) {

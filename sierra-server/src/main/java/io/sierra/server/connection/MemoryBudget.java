@@ -191,7 +191,6 @@ public final class MemoryBudget {
         queuedBytes.set(Long.MIN_VALUE / 2); // no later result can use up this much room
     }
 
-    /** Returns the failure for a request that is rejected for lack of memory. */
     public Failure memoryFullFailure() {
         return new Failure.MemoryFull(/* neededBytes= */ 0, limitBytes);
     }

@@ -81,7 +81,6 @@ final class ReadBarrierGate {
                 };
     }
 
-    /** Adds the read of the current request. */
     void onRead(PendingRead read) {
         if (read.isGuarded()) {
             if (connection.parsedBytes() > batch.endBytes) {

@@ -95,7 +95,6 @@ public final class ReplyQueue {
         return bytes;
     }
 
-    /** Returns all bytes that have been written to the channel. */
     long writtenBytes() {
         return takenOutputBytes + outputBytes - chunkedWriter.remainingBytes();
     }

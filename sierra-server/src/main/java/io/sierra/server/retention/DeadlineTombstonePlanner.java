@@ -76,7 +76,6 @@ final class DeadlineTombstonePlanner {
         keptAfterLast.clear();
     }
 
-    /** Returns the completed tombstones, in ascending order. */
     List<Planned> planned() {
         return planned;
     }

@@ -28,7 +28,6 @@ public class ReplyPageWriter implements EventVisitor {
     private int count;
     private long firstOmitted = ScanRange.NO_MORE;
 
-    /** Creates an empty page of events in the given form. */
     public ReplyPageWriter(
             RespBuffer events,
             RespVersion version,

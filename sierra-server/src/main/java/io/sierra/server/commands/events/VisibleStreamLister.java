@@ -69,7 +69,6 @@ public final class VisibleStreamLister {
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Counts the streams whose id has a prefix, and their events. */
     public static EventCounts count(String prefix, EventGrouping by, ReadContext context)
             throws IOException {
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);

@@ -159,7 +159,6 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
         result = encoder.encode(page, ends, token);
     }
 
-    /** Releases the encoded page, if any. */
     final void discardPage() {
         if (result != null) {
             result.release();

@@ -106,7 +106,6 @@ public final class ChannelOptions {
         return isKeyOfTag;
     }
 
-    /** Returns an error that quotes the channel name. */
     public Failure reject(String reason) {
         return new Failure.InvalidArgument("channel '" + TextExcerpt.of(channel) + "': " + reason);
     }

@@ -28,7 +28,6 @@ public interface PushFormat {
     /** Writes the error that ends the subscription. */
     void writeError(UUID subscriptionId, String text, RespWriter out);
 
-    /** Returns the format that the options of ESUB or EPSUB select. */
     static PushFormat of(SubscriptionOptions options) {
         String kind = options.pushKind();
         return kind == null
@@ -36,7 +35,6 @@ public interface PushFormat {
                 : new CompatibilityPushFormat(kind, options.json());
     }
 
-    /** Returns the format for SUBSCRIBE, which sends messages on {@code channel}. */
     static PushFormat ofChannel(byte[] channel) {
         return PubSubPushFormat.ofChannel(channel);
     }

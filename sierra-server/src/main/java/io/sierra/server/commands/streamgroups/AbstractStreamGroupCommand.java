@@ -168,7 +168,6 @@ abstract class AbstractStreamGroupCommand implements ServerCommand {
         return new TrackedEntry(id.millis(), id.version());
     }
 
-    /** Returns Redis's error for a missing stream or group. */
     static CommandRejectedException noGroup(StreamId stream, String group) {
         return new CommandRejectedException(
                 "NOGROUP No such key '%s' or consumer group '%s'".formatted(stream, group));

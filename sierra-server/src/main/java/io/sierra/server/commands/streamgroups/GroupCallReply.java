@@ -35,7 +35,6 @@ final class GroupCallReply extends AsyncEncodedReply {
         void write(RespWriter out) throws IOException;
     }
 
-    /** Creates a placeholder for the reply to the connection's current command. */
     GroupCallReply(
             ClientConnection connection,
             CommandDescriptor command,

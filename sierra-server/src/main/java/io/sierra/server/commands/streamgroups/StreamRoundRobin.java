@@ -21,7 +21,6 @@ final class StreamRoundRobin {
         return Math.floorMod(hash ^ (hash >>> 16), SLOTS);
     }
 
-    /** Returns the index of the stream to read first. */
     int start(int slot) {
         return starts[slot];
     }

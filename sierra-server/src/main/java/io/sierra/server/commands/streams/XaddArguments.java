@@ -38,7 +38,6 @@ final class XaddArguments {
     /** The event id derived from IDMP, or null without IDMP. */
     private @Nullable EventId eventId;
 
-    /** Parses the arguments that precede the fields. */
     XaddArguments(ArgumentCursor words) {
         this.words = words;
         this.streamId = words.takeStreamId("stream id");

@@ -66,7 +66,6 @@ final class ConsumerGroupReplies {
         out.writeField(BACKOFF, settings.backoffMillis());
     }
 
-    /** Replies with a page of one group's parked and delayed streams. */
     static void answerPage(ArgumentCursor words, CommandDispatcher client) {
         String name = GroupCommandSupport.takeGroup(words);
         String cursor = "";

@@ -153,7 +153,6 @@ final class GroupCommand implements ServerCommand.NonTransactional {
         };
     }
 
-    /** Returns a request that begins the work after the client's earlier requests. */
     private static Request request(String name, BlockingOperation work, CommandDispatcher client) {
         return new Request.Now(() -> begin(name, work, client), client::hasRequestsInFlight);
     }
