@@ -4,6 +4,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -132,6 +133,8 @@ public abstract sealed class LongPoll permits CursorLongPoll, MultiPartitionLong
             }
         } catch (PartitionUnreachableException e) {
             end(new Failure.PartitionUnreachable(e.partitionId()));
+        } catch (InterruptedIOException _) {
+            end(new Failure.ShuttingDown());
         } catch (IOException | RuntimeException | Error e) {
             LOG.warn("a poll failed to read the log", e);
             end(new Failure.ReadFailed(String.valueOf(e.getMessage())));

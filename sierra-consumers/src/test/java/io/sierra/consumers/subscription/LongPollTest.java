@@ -6,6 +6,7 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.remote.NodeReader;
+import io.sierra.cluster.routing.PeerCalls;
 import io.sierra.protocol.command.Command.PartitionSelector;
 import io.sierra.protocol.command.Command.PartitionStart;
 import io.sierra.protocol.command.Command.Poll;
@@ -25,6 +26,7 @@ import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +35,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -317,7 +320,50 @@ final class LongPollTest {
     }
 
     @Test
-    void endWait_completesWithoutEvents() throws Exception {
+    void close_whileAnotherNodeDoesNotAnswer_endsThePoll() throws Exception {
+        append("user-123");
+        CountDownLatch isReading = new CountDownLatch(1);
+        subscriptions.close();
+        subscriptions =
+                new SubscriptionManager(
+                        node.partitioning(),
+                        unansweredRemote(node.reader(), isReading),
+                        new CommitPublisher(_ -> serviceProblem()),
+                        node::readBarrier,
+                        2);
+        start(streams(COUNT, 0, at("user-123", 0)));
+        isReading.await();
+
+        subscriptions.close();
+
+        assertThat(found.next()).isEqualTo("the store is closed");
+    }
+
+    /** Wraps a reader so that each stream scan waits for another node until it is interrupted. */
+    private static NodeReader unansweredRemote(NodeReader reader, CountDownLatch isReading) {
+        PeerCalls<Void> calls = new PeerCalls<>((_, _) -> true);
+        InvocationHandler handler =
+                (self, method, arguments) ->
+                        switch (method.getName()) {
+                            case "isLocal" -> false;
+                            case "withBatching", "withoutRetries" -> self;
+                            case "scanStream" -> {
+                                isReading.countDown();
+                                try (var call = calls.open(/* node= */ 1, _ -> new byte[0])) {
+                                    yield call.await(Long.MAX_VALUE);
+                                }
+                            }
+                            default -> method.invoke(reader, arguments);
+                        };
+        return (NodeReader)
+                Proxy.newProxyInstance(
+                        LongPollTest.class.getClassLoader(),
+                        new Class<?>[] {NodeReader.class},
+                        handler);
+    }
+
+    @Test
+    void stopWaiting_completesWithoutEvents() throws Exception {
         LongPoll poll = start(streams(COUNT, 0, at("user-123", 0)));
         await(() -> subscriptions.waitingPolls() == 1);
 
