@@ -15,12 +15,17 @@ final class MinimumServerVersionTest {
     private final List<String> received = new CopyOnWriteArrayList<>();
 
     private SierraClient connect(FakeNode node, String info) {
+        return connect(node, info, "-ERR this server is not an active member of a cluster");
+    }
+
+    private SierraClient connect(FakeNode node, String info, String identity) {
         received.clear();
         node.serve(words -> {
             received.add(words.get(0));
             return switch (words.get(0)) {
                 case "HELLO" -> "%1\r\n+num_partitions\r\n:1\r\n";
                 case "INFO" -> info + "\r\n";
+                case "EIDENTIFY" -> identity + "\r\n";
                 default -> "+PONG\r\n";
             };
         });
@@ -39,6 +44,16 @@ final class MinimumServerVersionTest {
                                 version);
                 assertThat(received).containsExactly("HELLO", "INFO");
             }
+        }
+    }
+
+    @Test
+    void olderServer_isRejected_ifTheUserMayNotRunInfo() throws IOException {
+        try (FakeNode node = new FakeNode()) {
+            assertThatThrownBy(
+                            () -> connect(node, "-NOPERM no", "-ERR unknown command 'EIDENTIFY'"))
+                    .isInstanceOf(RefusedException.class)
+                    .hasMessageContaining("upgrade the server to 0.11.0 or later");
         }
     }
 
