@@ -246,7 +246,7 @@ final class DocumentedCommandLinesTest {
                         "backup",
                         "cluster",
                         "server-common",
-                        "groups",
+                        "consumers",
                         "tools",
                         "server")) {
             for (Path file : filesIn("sierra-" + module + "/src/main/java", ".*\\.java")) {
