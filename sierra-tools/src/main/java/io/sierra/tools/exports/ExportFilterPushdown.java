@@ -22,18 +22,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link ExportFilter} checks each event again, so a filter that the server rejects, such as a
  * prefix that is too long, is left out. Only the text search depends on the server.
+ *
+ * @param scans either all of streams or all of partitions
  */
-final class ExportFilterPushdown {
-    private final ExportFilter filter;
-    private final ReconnectingClient link;
-    private final List<ExportScanSpec> scans;
-
-    /** The scans must be either all of streams or all of partitions. */
-    ExportFilterPushdown(ExportFilter filter, List<ExportScanSpec> scans, ReconnectingClient link) {
-        this.filter = filter;
-        this.scans = scans;
-        this.link = link;
-    }
+record ExportFilterPushdown(
+        ExportFilter filter, List<ExportScanSpec> scans, ReconnectingClient link) {
 
     List<ExportScanSpec> filteredScans() throws IOException {
         boolean isOfPartitions = !scans.getFirst().isOfStream();

@@ -4,14 +4,30 @@ import io.sierra.protocol.argument.TimestampUnit;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The options that determine how the fields of an import file's records are interpreted, such as
  * the column mapping and the time zone. Thread-safe.
+ *
+ * @param unit null if a numeric timestamp must be plausible as milliseconds
+ * @param zone null if a time must have an offset
+ * @param fields by column name, the field that {@code --map} assigns
+ * @param bytea null to reject hexadecimal text
+ * @param isTable true for CSV, an array or mapped columns
+ * @param isCsv true if all values are strings, even those that hold JSON
+ * @param columns caches the meaning of each column; a concurrent map that is empty at first
  */
-public final class ImportParsingOptions {
+public record ImportParsingOptions(
+        @Nullable TimestampUnit unit,
+        @Nullable ZoneId zone,
+        Map<String, String> fields,
+        @Nullable Bytea bytea,
+        boolean isTable,
+        boolean isCsv,
+        DateNormalizer dates,
+        ImportValueOptions values,
+        Map<String, Column> columns) {
     /** The fields that {@code --map} can assign. */
     public static final List<String> MAPPABLE =
             List.of(
@@ -49,73 +65,6 @@ public final class ImportParsingOptions {
             boolean isIgnored,
             ImportField resembledField,
             String note) {}
-
-    private final @Nullable TimestampUnit unit;
-    private final @Nullable ZoneId zone;
-    private final Map<String, String> fields;
-    private final @Nullable Bytea bytea;
-    private final boolean isTable;
-    private final boolean isCsv;
-    private final DateNormalizer dates;
-    private final ImportValueOptions values;
-    private final Map<String, Column> columns = new ConcurrentHashMap<>();
-
-    /**
-     * Creates the options for one file.
-     *
-     * @param unit null if a numeric timestamp must be plausible as milliseconds
-     * @param zone null if a time must have an offset
-     * @param fields by column name, the field that {@code --map} assigns
-     * @param bytea null to reject hexadecimal text
-     * @param isTable true for CSV, an array or mapped columns
-     * @param isCsv true if all values are strings, even those that hold JSON
-     */
-    public ImportParsingOptions(
-            @Nullable TimestampUnit unit,
-            @Nullable ZoneId zone,
-            Map<String, String> fields,
-            @Nullable Bytea bytea,
-            boolean isTable,
-            boolean isCsv,
-            DateNormalizer dates,
-            ImportValueOptions values) {
-        this.unit = unit;
-        this.zone = zone;
-        this.fields = fields;
-        this.bytea = bytea;
-        this.isTable = isTable;
-        this.isCsv = isCsv;
-        this.dates = dates;
-        this.values = values;
-    }
-
-    public @Nullable TimestampUnit unit() {
-        return unit;
-    }
-
-    public @Nullable ZoneId zone() {
-        return zone;
-    }
-
-    public Map<String, String> fields() {
-        return fields;
-    }
-
-    public @Nullable Bytea bytea() {
-        return bytea;
-    }
-
-    public boolean isTable() {
-        return isTable;
-    }
-
-    public boolean isCsv() {
-        return isCsv;
-    }
-
-    public DateNormalizer dates() {
-        return dates;
-    }
 
     boolean isLiteral() {
         return values.isLiteral();

@@ -22,19 +22,11 @@ import java.util.Set;
  * <p>A line with a version is stored if it equals the event in its place. If a stream's first line
  * equals an event anywhere else, the line is ambiguous.
  */
-final class ContentMatcher {
+record ContentMatcher(ImportJob job, VersionBase base) {
     /** Bounds the memory, because each gap takes a page of events. */
     private static final int GAPS_PER_ROUND = 32;
 
     private record Candidate(StreamComparison.Line line, long position) {}
-
-    private final ImportJob job;
-    private final VersionBase base;
-
-    ContentMatcher(ImportJob job, VersionBase base) {
-        this.job = job;
-        this.base = base;
-    }
 
     /** Sets the positions of the lines that are stored under other ids. */
     void place(List<StreamComparison.Line> lines) throws IOException {

@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -183,7 +184,8 @@ public final class ImportOptions {
                 isTable,
                 /* isCsv= */ actual == ImportFormat.CSV || actual == ImportFormat.MYSQL,
                 dates,
-                values);
+                values,
+                new ConcurrentHashMap<>());
     }
 
     boolean ignoresVersions() {

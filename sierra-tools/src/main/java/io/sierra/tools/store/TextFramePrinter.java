@@ -17,14 +17,8 @@ import java.util.Base64;
  * The text format of {@code sierradb dump}: one line per record (frame) of a segment and a few per
  * event, with long data truncated.
  */
-final class TextFramePrinter implements SegmentFramePrinter {
+record TextFramePrinter(PrintWriter out) implements SegmentFramePrinter {
     private static final int MAX_DATA_CHARACTERS = 200;
-
-    private final PrintWriter out;
-
-    TextFramePrinter(PrintWriter out) {
-        this.out = out;
-    }
 
     @Override
     public void frame(String file, FrameReader frame) {

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -277,7 +278,8 @@ final class EventLineReaderTest {
                 false,
                 false,
                 new DateNormalizer(() -> {}),
-                new ImportValueOptions());
+                new ImportValueOptions(),
+                new ConcurrentHashMap<>());
     }
 
     private static ChunkedBuffer bufferOf(byte[] bytes) {

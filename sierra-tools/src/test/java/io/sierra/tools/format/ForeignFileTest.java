@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -227,6 +228,7 @@ final class ForeignFileTest {
                 isCsv,
                 isCsv,
                 new DateNormalizer(() -> {}),
-                new ImportValueOptions());
+                new ImportValueOptions(),
+                new ConcurrentHashMap<>());
     }
 }

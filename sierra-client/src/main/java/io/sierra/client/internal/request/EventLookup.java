@@ -32,8 +32,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Looks up single events, stream versions and stream generations. */
-public final class EventLookup {
+/**
+ * Looks up single events, stream versions and stream generations.
+ *
+ * @param mayScanLocally lets {@link #firstFrom} and {@link #scanTombstones} use local reads, on
+ *     behalf of a query
+ */
+public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocally) {
     private static final long MAX_BACKOFF_MILLIS = 64;
 
     /** The replication lag that is considered normal. */
@@ -43,21 +48,8 @@ public final class EventLookup {
 
     private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
-    private final RetryingCommandSender dispatcher;
-    private final boolean mayScanLocally;
-
     public EventLookup(RetryingCommandSender dispatcher) {
         this(dispatcher, /* mayScanLocally= */ false);
-    }
-
-    /**
-     * Creates a lookup on behalf of a query.
-     *
-     * @param mayScanLocally lets {@link #firstFrom} and {@link #scanTombstones} use local reads
-     */
-    public EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocally) {
-        this.dispatcher = dispatcher;
-        this.mayScanLocally = mayScanLocally;
     }
 
     /** Returns the event with this id, if the node has it. */

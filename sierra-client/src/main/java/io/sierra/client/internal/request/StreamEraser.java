@@ -14,21 +14,11 @@ import java.util.List;
 import java.util.UUID;
 
 /** Erases the payloads and metadata of a stream's events with the {@code EERASE} command. */
-public final class StreamEraser {
+public record StreamEraser(RetryingCommandSender dispatcher, PartitionKey key, CommandId command) {
     /** Separates tombstone ids from the ids of events appended with the same command id. */
     private static final String TOMBSTONE_ID_PREFIX = "$erased ";
 
     private static final RespValue ZERO = new RespValue.Int(0);
-
-    private final RetryingCommandSender dispatcher;
-    private final PartitionKey key;
-    private final CommandId command;
-
-    public StreamEraser(RetryingCommandSender dispatcher, PartitionKey key, CommandId command) {
-        this.dispatcher = dispatcher;
-        this.key = key;
-        this.command = command;
-    }
 
     public Erased erase(String stream, long firstVersion, long lastVersion) {
         List<Object> words = new ArrayList<>(List.of("EERASE", stream, firstVersion));

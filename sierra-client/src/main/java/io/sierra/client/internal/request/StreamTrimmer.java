@@ -18,21 +18,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** Removes the oldest events of one stream with the {@code ETRIM} command. */
-public final class StreamTrimmer {
+public record StreamTrimmer(RetryingCommandSender dispatcher, String stream, PartitionKey key) {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
     /** Separates tombstone ids from the ids of other events stored with the same command id. */
     private static final String TOMBSTONE_ID_PREFIX = "$trimmed ";
-
-    private final RetryingCommandSender dispatcher;
-    private final String stream;
-    private final PartitionKey key;
-
-    public StreamTrimmer(RetryingCommandSender dispatcher, String stream, PartitionKey key) {
-        this.dispatcher = dispatcher;
-        this.stream = stream;
-        this.key = key;
-    }
 
     /** Returns a random command id, so that a resent trim does not remove newer events. */
     public static CommandId newId() {
