@@ -15,7 +15,6 @@ import java.util.regex.Pattern;
 record ZoneReport(SortedMap<String, List<Integer>> nodesByZone, String verdict) {
     private static final Pattern NODE =
             Pattern.compile("(?m)^cluster_node_(\\d+):.*,zone=([\\w.-]+)");
-    private static final Pattern VERDICT = Pattern.compile(ZoneFailureTolerance.FIELD + ":(.*)");
 
     static ZoneReport parse(String info) {
         SortedMap<String, List<Integer>> zones = new TreeMap<>();
@@ -24,13 +23,7 @@ record ZoneReport(SortedMap<String, List<Integer>> nodesByZone, String verdict) 
                 .forEach(node ->
                         zones.computeIfAbsent(node.group(2), _ -> new ArrayList<>())
                                 .add(Integer.valueOf(node.group(1))));
-        return new ZoneReport(
-                zones,
-                VERDICT.matcher(info)
-                        .results()
-                        .map(found -> found.group(1))
-                        .findFirst()
-                        .orElse(""));
+        return new ZoneReport(zones, InfoFields.field(info, ZoneFailureTolerance.FIELD).orElse(""));
     }
 
     void print(PrintWriter out) {

@@ -255,16 +255,7 @@ final class DeadlineExporter {
     }
 
     private void write(List<Pending> deadlines, EventLineWriter writer) throws IOException {
-        List<List<Object>> reads =
-                deadlines.stream()
-                        .map(next ->
-                                next.stream.command(
-                                        "ESCAN",
-                                        Math.max(0, next.version),
-                                        Math.max(0, next.version),
-                                        "PREVIEW",
-                                        0))
-                        .toList();
+
         Set<StreamRef> neverWritten =
                 StreamRef.neverWritten(
                         deadlines.stream()
@@ -272,7 +263,7 @@ final class DeadlineExporter {
                                 .map(Pending::stream)
                                 .toList(),
                         link);
-        var pages = link.callAll(reads).iterator();
+        var pages = link.callEach(deadlines, DeadlineExporter::scanOfLastEvent);
         for (Pending deadline : deadlines) {
             List<RespValue.Dictionary> last = StreamRef.eventsOf(pages.next());
             if (last.isEmpty() && !neverWritten.contains(deadline.stream) && !isListed(deadline)) {
@@ -289,6 +280,11 @@ final class DeadlineExporter {
                 written++;
             }
         }
+    }
+
+    private static List<Object> scanOfLastEvent(Pending deadline) {
+        long version = Math.max(0, deadline.version);
+        return deadline.stream.command("ESCAN", version, version, "PREVIEW", 0);
     }
 
     /** The filters select the deadline of a stream without events by the deadline's own event. */

@@ -8,7 +8,6 @@ import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamBounds;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -67,8 +66,7 @@ final class EmptyExportCheck {
             throws IOException {
         PartitionKey key = scope.streamKey();
         StreamRef stream = new StreamRef(id.toString(), key == null ? null : key.toUuid());
-        StreamBounds bounds =
-                Objects.requireNonNull(StreamBounds.of(List.of(stream), link).get(stream));
+        StreamBounds bounds = StreamBounds.of(stream, link);
         if (bounds.begins() > bounds.last()) {
             throw new CommandFailedException(
                     key == null

@@ -87,9 +87,12 @@ final class StreamGroupExporter {
     }
 
     private void write(List<String> streams, boolean hadGroups) throws IOException {
-        List<List<Object>> commands =
-                streams.stream().map(stream -> List.<Object>of("XINFO", "GROUPS", stream)).toList();
-        var replies = link.callAll(commands, StreamGroupProgress.NO_STREAM, "NOPERM").iterator();
+        var replies =
+                link.callEach(
+                        streams,
+                        stream -> List.of("XINFO", "GROUPS", stream),
+                        StreamGroupProgress.NO_STREAM,
+                        "NOPERM");
         for (String stream : streams) {
             RespValue reply = replies.next();
             if (reply instanceof RespValue.Failed error && ExportPermissions.isDenied(error)) {
@@ -117,20 +120,12 @@ final class StreamGroupExporter {
      */
     private ExportedStreamGroups.Group positionOf(
             StreamGroupProgress group, String stream, StreamBounds bounds) throws IOException {
+        StreamRef ref = new StreamRef(stream, /* partitionKey= */ null);
         List<RespValue.Dictionary> before =
                 group.firstOpen() <= bounds.first()
                         ? List.of()
                         : StreamRef.eventsOf(
-                                link.call(
-                                        List.of(
-                                                "ESCAN",
-                                                stream,
-                                                group.firstOpen() - 1,
-                                                "-",
-                                                "COUNT",
-                                                1,
-                                                "PREVIEW",
-                                                0)));
+                                link.call(ref.previewFrom(group.firstOpen() - 1, "-")));
         if (before.isEmpty()) {
             return new ExportedStreamGroups.Group(group.name(), "0", /* afterEventId= */ null);
         }

@@ -92,18 +92,19 @@ public record EventLine(
         return fields;
     }
 
+    /** Returns the command that reads the event with this line's id. */
+    public List<Object> lookup() {
+        return List.of("EGET", String.valueOf(eventId));
+    }
+
     /** Returns a command that reads as much of the stream's next event as a comparison needs. */
     public List<Object> scanFrom(long version) {
         return scanFrom(version, 1);
     }
 
     public List<Object> scanFrom(long version, int count) {
-        return streamRef()
-                .command("ESCAN", version, "+", "COUNT", count, "PREVIEW", previewBytes());
-    }
-
-    public int previewBytes() {
-        return Math.max(payload.length, metadata.length) + 1;
+        int previewBytes = Math.max(payload.length, metadata.length) + 1;
+        return streamRef().command("ESCAN", version, "+", "COUNT", count, "PREVIEW", previewBytes);
     }
 
     /** Returns this event as an export would write it after erasure. */

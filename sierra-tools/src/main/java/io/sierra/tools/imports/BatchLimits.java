@@ -1,6 +1,8 @@
 package io.sierra.tools.imports;
 
+import java.util.Collection;
 import java.util.List;
+import java.util.stream.Gatherers;
 
 /** The size of the batches in which an import sends lines to the server. */
 public final class BatchLimits {
@@ -11,6 +13,10 @@ public final class BatchLimits {
     static final int BYTES = 8 << 20;
 
     private BatchLimits() {}
+
+    static <T> List<List<T>> split(Collection<T> items, int batchSize) {
+        return items.stream().gather(Gatherers.windowFixed(batchSize)).toList();
+    }
 
     /** Returns true if a batch with these lines and bytes can take another line. */
     static boolean hasCapacity(List<?> items, long bytes) {

@@ -59,8 +59,8 @@ record ContentMatcher(ImportJob job, VersionBase base) {
     private void readEnds(List<StreamMatch> matches) throws IOException {
         List<List<Object>> scans = new ArrayList<>();
         for (StreamMatch match : matches) {
-            scans.add(match.stream().command("ESCAN", "-", "+", "COUNT", 1, "PREVIEW", 0));
-            scans.add(match.stream().command("ESCAN", "+", "-", "COUNT", 1, "PREVIEW", 0));
+            scans.add(match.stream().previewFrom("-", "+"));
+            scans.add(match.stream().previewFrom("+", "-"));
         }
         Iterator<List<RespValue.Dictionary>> pages = read(scans);
         for (StreamMatch match : matches) {
@@ -219,9 +219,7 @@ record ContentMatcher(ImportJob job, VersionBase base) {
      * earlier import appended to their stream. Otherwise two files merely begin alike.
      */
     void checkGaps(List<StreamMatch.Gap> gaps) throws IOException {
-        for (int start = 0; start < gaps.size(); start += GAPS_PER_ROUND) {
-            List<StreamMatch.Gap> round =
-                    gaps.subList(start, Math.min(gaps.size(), start + GAPS_PER_ROUND));
+        for (List<StreamMatch.Gap> round : BatchLimits.split(gaps, GAPS_PER_ROUND)) {
             Iterator<List<RespValue.Dictionary>> pages =
                     read(round.stream().map(ContentMatcher::scanOf).toList());
             for (StreamMatch.Gap gap : round) {

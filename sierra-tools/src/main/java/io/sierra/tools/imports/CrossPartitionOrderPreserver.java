@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.stream.IntStream;
 
 /**
  * Preserves the order of an import file across partitions, so that the time-ordered feed returns
@@ -70,25 +69,17 @@ final class CrossPartitionOrderPreserver {
         items.forEach(item -> foreignMillis.remove(item.event().eventId()));
         newestForeignMillis = foreignMillis.values().stream().reduce(0L, Math::max);
         return items.stream()
-                .map(item ->
-                        new ImportBatch.Item(
-                                item.location(),
-                                item.event(),
-                                item.isAdjusted(),
-                                times.next(item.location(), item.event()),
-                                item.hasDerivedId()))
+                .map(item -> item.withFraction(times.next(item.location(), item.event())))
                 .toList();
     }
 
     /** Reads the end of each partition. A file may begin in the millisecond where another ended. */
     private void begin(List<EventLine> first) throws IOException {
         long firstMillis = Objects.requireNonNull(first.getFirst().timestampMillis());
-        List<List<Object>> scans =
-                IntStream.range(0, lastMillis.length)
-                        .mapToObj(id ->
-                                List.<Object>of(
-                                        "EPSCAN", id, "+", "-", "COUNT", TAIL_EVENTS, "PREVIEW", 0))
-                        .toList();
+        List<List<Object>> scans = new ArrayList<>();
+        for (int id = 0; id < lastMillis.length; id++) {
+            scans.add(List.of("EPSCAN", id, "+", "-", "COUNT", TAIL_EVENTS, "PREVIEW", 0));
+        }
         List<RespValue.Dictionary> tied = new ArrayList<>();
         for (RespValue page : link.callAll(scans)) {
             for (RespValue.Dictionary event : StreamRef.eventsOf(page)) {

@@ -77,7 +77,7 @@ public final class DeadlineImporter implements AutoCloseable {
         List<List<Object>> probes = new ArrayList<>();
         for (ImportBatch.Item item : items) {
             probes.add(commandOf(item.event(), ExistingEventIdProbe.IMPOSSIBLE_VERSION));
-            probes.add(List.of("EGET", String.valueOf(item.event().eventId())));
+            probes.add(item.event().lookup());
         }
         Iterator<RespValue> replies = link.callAll(probes, ImportBatch.rejections()).iterator();
         List<ImportBatch.Item> unknown = new ArrayList<>();

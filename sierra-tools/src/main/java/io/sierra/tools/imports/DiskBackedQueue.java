@@ -113,8 +113,7 @@ final class DiskBackedQueue implements AutoCloseable {
                         /* partitionId= */ in.readInt(),
                         /* partitionSequence= */ in.readLong(),
                         /* afterEventId= */ readUuid(in)),
-                /* isAdjusted= */ false,
-                /* fraction= */ 0,
+
                 /* hasDerivedId= */ in.readBoolean());
     }
 

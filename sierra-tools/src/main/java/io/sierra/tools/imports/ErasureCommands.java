@@ -97,8 +97,7 @@ final class ErasureCommands {
         StreamRef owner =
                 new StreamRef(
                         records.name().substring(Deadline.PREFIX.length()), records.partitionKey());
-        StreamBounds bounds =
-                Objects.requireNonNull(StreamBounds.of(List.of(owner), link).get(owner));
+        StreamBounds bounds = StreamBounds.of(owner, link);
         if (bounds.hasLiveEvents()) {
             return;
         }

@@ -13,7 +13,6 @@ import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -80,9 +79,8 @@ final class ErasureImporter {
         erasures.forEach(erasure -> planOf(erasure.stream()).add(erasure));
         events.removeIf(event -> !plans.containsKey(event.stream()));
         Map<StreamRef, List<SourceEvent>> shadowed = new HashMap<>();
-        for (int start = 0; start < events.size(); start += LOOKUPS_PER_REQUEST) {
-            int end = Math.min(events.size(), start + LOOKUPS_PER_REQUEST);
-            for (SourceEvent event : lookUp(events.subList(start, end))) {
+        for (List<SourceEvent> part : BatchLimits.split(events, LOOKUPS_PER_REQUEST)) {
+            for (SourceEvent event : lookUp(part)) {
                 shadowed.computeIfAbsent(event.stream(), _ -> new ArrayList<>()).add(event);
             }
         }
@@ -124,8 +122,7 @@ final class ErasureImporter {
                 streams.stream().distinct().filter(stream -> !plans.containsKey(stream)).toList();
         // A user who may only append can import into new streams, but cannot apply erasures.
         String[] tolerated = job.options().erases() ? new String[0] : new String[] {"NOPERM"};
-        List<List<Object>> reads = unknown.stream().map(stream -> stream.command("ESVER")).toList();
-        Iterator<RespValue> versions = link.callAll(reads, tolerated).iterator();
+        var versions = link.callEach(unknown, stream -> stream.command("ESVER"), tolerated);
         for (StreamRef stream : unknown) {
             if (versions.next() instanceof RespValue.Int) {
                 plans.put(stream, new StreamErasurePlan(stream, restore));
@@ -140,9 +137,7 @@ final class ErasureImporter {
     /** Returns the events whose id {@code EGET} finds in another stream, which says nothing. */
     private List<SourceEvent> lookUp(List<SourceEvent> events) throws IOException {
         List<SourceEvent> shadowed = new ArrayList<>();
-        List<List<Object>> reads =
-                events.stream().map(event -> List.<Object>of("EGET", event.id())).toList();
-        Iterator<RespValue> replies = link.callAll(reads).iterator();
+        var replies = link.callEach(events, event -> List.of("EGET", event.id()));
         for (SourceEvent event : events) {
             StreamRef stream = event.stream();
             StreamErasurePlan plan = planOf(stream);
@@ -180,10 +175,7 @@ final class ErasureImporter {
         if (options.keepsDeleted() && !options.erases()) {
             return rejections;
         }
-        List<StreamRef> streams = List.copyOf(plans.keySet());
-        for (int start = 0; start < streams.size(); start += BatchLimits.LINES) {
-            List<StreamRef> part =
-                    streams.subList(start, Math.min(streams.size(), start + BatchLimits.LINES));
+        for (List<StreamRef> part : BatchLimits.split(plans.keySet(), BatchLimits.LINES)) {
             for (Map.Entry<StreamRef, StreamBounds> stream :
                     StreamBounds.of(part, link).entrySet()) {
                 StreamErasurePlan plan = planOf(stream.getKey());

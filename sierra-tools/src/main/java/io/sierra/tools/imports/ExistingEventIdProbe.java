@@ -45,7 +45,7 @@ final class ExistingEventIdProbe {
 
     /** Looks up the version of an event whose id is stored with different contents. */
     static long versionOfId(EventLine event, ReconnectingClient link) throws IOException {
-        RespValue reply = link.call(List.of("EGET", String.valueOf(event.eventId())), "NOPERM");
+        RespValue reply = link.call(event.lookup(), "NOPERM");
         if (!(reply instanceof RespValue.Dictionary stored)) {
             return UNKNOWN_VERSION;
         }

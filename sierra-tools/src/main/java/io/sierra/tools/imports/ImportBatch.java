@@ -67,12 +67,19 @@ final class ImportBatch {
             boolean hasDerivedId) {
 
         Item(ImportFileReader.Location location, EventLine event) {
-            this(
-                    location,
-                    event,
-                    /* isAdjusted= */ false,
-                    /* fraction= */ 0,
-                    /* hasDerivedId= */ false);
+            this(location, event, /* hasDerivedId= */ false);
+        }
+
+        Item(ImportFileReader.Location location, EventLine event, boolean hasDerivedId) {
+            this(location, event, /* isAdjusted= */ false, /* fraction= */ 0, hasDerivedId);
+        }
+
+        Item withEvent(EventLine other) {
+            return new Item(location, other, isAdjusted, fraction, hasDerivedId);
+        }
+
+        Item withFraction(int other) {
+            return new Item(location, event, isAdjusted, other, hasDerivedId);
         }
     }
 

@@ -78,11 +78,7 @@ final class ImportLineSelector {
         return selected == null
                 ? null
                 : new ImportBatch.Item(
-                        file.location(),
-                        selected,
-                        /* isAdjusted= */ false,
-                        /* fraction= */ 0,
-                        /* hasDerivedId= */ read.eventId() == null);
+                        file.location(), selected, /* hasDerivedId= */ read.eventId() == null);
     }
 
     interface BatchHandler {

@@ -173,13 +173,7 @@ final class ImportTombstoneIndex {
         for (ImportBatch.Item item : items) {
             EventLine line = apply(item.location(), item.event(), onDeleted);
             if (line != null) {
-                surviving.add(
-                        new ImportBatch.Item(
-                                item.location(),
-                                line,
-                                item.isAdjusted(),
-                                item.fraction(),
-                                item.hasDerivedId()));
+                surviving.add(item.withEvent(line));
             }
         }
         return surviving;

@@ -72,15 +72,7 @@ final class ImportedDataVerifier implements ScanMerger.Receiver {
     }
 
     private void compare(List<ImportBatch.Item> items) throws IOException {
-        var replies =
-                link.callAll(
-                                items.stream()
-                                        .map(item ->
-                                                List.<Object>of(
-                                                        "EGET",
-                                                        String.valueOf(item.event().eventId())))
-                                        .toList())
-                        .iterator();
+        var replies = link.callEach(items, item -> item.event().lookup());
         for (ImportBatch.Item item : items) {
             events++;
             String difference = differenceOf(item, replies.next());

@@ -6,7 +6,6 @@ import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 
 /**
@@ -35,12 +34,7 @@ final class MatchingEventSearch {
             throws IOException {
         List<MatchingEventSearch> open = new ArrayList<>(searches);
         while (!open.isEmpty()) {
-            Iterator<RespValue> pages =
-                    link.callAll(
-                                    open.stream()
-                                            .map(search -> search.scan(ROUND_BYTES / open.size()))
-                                            .toList())
-                            .iterator();
+            var pages = link.callEach(open, search -> search.scan(ROUND_BYTES / open.size()));
             for (MatchingEventSearch search : open) {
                 search.read(StreamRef.eventsOf(pages.next()));
             }

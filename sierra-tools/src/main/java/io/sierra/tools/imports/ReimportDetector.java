@@ -81,7 +81,7 @@ final class ReimportDetector {
             List<Object> eslife = candidate.stream().command("ESLIFE");
             ImportBatch.addOption(eslife, "WITH", "TRIMMED");
             commands.add(eslife);
-            commands.add(candidate.stream().command("ESCAN", "-", "+", "COUNT", 1, "PREVIEW", 0));
+            commands.add(candidate.stream().previewFrom("-", "+"));
         }
         Iterator<RespValue> replies = link.callAll(commands, "NOPERM").iterator();
         for (Candidate candidate : batch) {

@@ -96,11 +96,9 @@ final class SnapshotMismatchPredictor {
     record Forecast(Set<StreamRef> mismatched, Set<StreamRef> withoutEvents) {}
 
     Forecast forecast(ImportTombstoneIndex tombstones, ReconnectingClient link) throws IOException {
-        List<StreamRef> all = List.copyOf(newest.keySet());
+
         Forecast result = new Forecast(new HashSet<>(), new HashSet<>());
-        for (int start = 0; start < all.size(); start += BatchLimits.LINES) {
-            List<StreamRef> part =
-                    all.subList(start, Math.min(all.size(), start + BatchLimits.LINES));
+        for (List<StreamRef> part : BatchLimits.split(newest.keySet(), BatchLimits.LINES)) {
             for (var entry : StreamBounds.of(part, link).entrySet()) {
                 StreamRef stream = entry.getKey();
                 Snapshot snapshot = Objects.requireNonNull(newest.get(stream));

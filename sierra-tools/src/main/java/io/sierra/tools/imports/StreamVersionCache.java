@@ -91,13 +91,7 @@ final class StreamVersionCache {
                 unknown.add(line);
             }
         }
-        var replies =
-                link.callAll(
-                                unknown.stream()
-                                        .map(line -> line.streamRef().command("ESVER"))
-                                        .toList(),
-                                "NOPERM")
-                        .iterator();
+        var replies = link.callEach(unknown, line -> line.streamRef().command("ESVER"), "NOPERM");
         for (EventLine line : unknown) {
             // If an unreadable stream is not empty or not writable, the append reports that.
             long version = replies.next() instanceof RespValue.Int(long last) ? last : EMPTY;

@@ -9,8 +9,10 @@ import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -130,6 +132,13 @@ public final class ReconnectingClient implements AutoCloseable {
             close();
             return send(List.of(command)).getFirst();
         }
+    }
+
+    /** Like {@link #callAll}, with one command for each item. */
+    public <T> Iterator<RespValue> callEach(
+            List<T> items, Function<T, List<Object>> commandOf, String... expectedErrors)
+            throws IOException {
+        return callAll(items.stream().map(commandOf).toList(), expectedErrors).iterator();
     }
 
     /** Like {@link #callAll}, for one command. */

@@ -22,18 +22,18 @@ public record StreamBounds(long begins, long first, long last) {
                 || fields.get("can_expire").equals(new RespValue.Bool(true));
     }
 
+    public static StreamBounds of(StreamRef stream, ReconnectingClient link) throws IOException {
+        return read(link.call(stream.command("ESLIFE"), "NOPERM"), stream, link);
+    }
+
     /** Reads the bounds of several streams in one round trip. */
     public static Map<StreamRef, StreamBounds> of(
             Collection<StreamRef> streams, ReconnectingClient link) throws IOException {
         List<StreamRef> distinct = streams.stream().distinct().toList();
-        List<RespValue> replies =
-                link.callAll(
-                        distinct.stream().map(stream -> stream.command("ESLIFE")).toList(),
-                        "NOPERM");
+        var replies = link.callEach(distinct, stream -> stream.command("ESLIFE"), "NOPERM");
         Map<StreamRef, StreamBounds> bounds = new HashMap<>();
-        for (int i = 0; i < distinct.size(); i++) {
-            StreamRef stream = distinct.get(i);
-            bounds.put(stream, read(replies.get(i), stream, link));
+        for (StreamRef stream : distinct) {
+            bounds.put(stream, read(replies.next(), stream, link));
         }
         return bounds;
     }

@@ -4,7 +4,6 @@ import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * How far a Redis Streams group has processed its stream.
@@ -18,8 +17,7 @@ public record StreamGroupProgress(String name, long firstOpen, String lastDelive
 
     /** Returns the bounds that {@link #of} needs. */
     public static StreamBounds boundsOf(String stream, ReconnectingClient link) throws IOException {
-        StreamRef ref = new StreamRef(stream, /* partitionKey= */ null);
-        return Objects.requireNonNull(StreamBounds.of(List.of(ref), link).get(ref));
+        return StreamBounds.of(new StreamRef(stream, /* partitionKey= */ null), link);
     }
 
     /** Reads the groups of a stream. With concurrent changes, {@link #firstOpen} can be too low. */

@@ -106,14 +106,9 @@ public record StreamRef(String name, @Nullable UUID partitionKey) {
     /** Returns the current last event of each stream that has one, without its contents. */
     public static Map<StreamRef, RespValue.Dictionary> lastEvents(
             List<StreamRef> streams, ReconnectingClient link) throws IOException {
-        List<List<Object>> versions =
-                streams.stream().map(stream -> stream.command("ESVER")).toList();
-        var _ = link.callAll(versions); // makes a follower catch up before the scans
-        List<List<Object>> scans =
-                streams.stream()
-                        .map(stream -> stream.command("ESCAN", "+", "-", "COUNT", 1, "PREVIEW", 0))
-                        .toList();
-        var pages = link.callAll(scans).iterator();
+        // Makes a follower catch up before the scans.
+        var _ = link.callEach(streams, stream -> stream.command("ESVER"));
+        var pages = link.callEach(streams, stream -> stream.previewFrom("+", "-"));
         Map<StreamRef, RespValue.Dictionary> last = new HashMap<>();
         for (StreamRef stream : streams) {
             eventsOf(pages.next()).forEach(event -> last.put(stream, event));
@@ -124,9 +119,7 @@ public record StreamRef(String name, @Nullable UUID partitionKey) {
     /** Returns the streams that are known to have had no event, not even an expired one. */
     public static Set<StreamRef> neverWritten(List<StreamRef> streams, ReconnectingClient link)
             throws IOException {
-        List<List<Object>> commands =
-                streams.stream().map(stream -> stream.command("ESLIFE")).toList();
-        var replies = link.callAll(commands, "NOPERM").iterator();
+        var replies = link.callEach(streams, stream -> stream.command("ESLIFE"), "NOPERM");
         Set<StreamRef> found = new HashSet<>();
         for (StreamRef stream : streams) {
             if (replies.next() instanceof RespValue.Dictionary life
@@ -135,6 +128,11 @@ public record StreamRef(String name, @Nullable UUID partitionKey) {
             }
         }
         return found;
+    }
+
+    /** Builds a command that reads the first event from a version on, without its contents. */
+    public List<Object> previewFrom(Object start, Object end) {
+        return command("ESCAN", start, end, "COUNT", 1, "PREVIEW", 0);
     }
 
     /** Builds a command that takes this stream, further arguments and the partition key. */

@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.tools.JsonPayloads;
 import io.sierra.tools.exports.ErasureLineWriter;
@@ -96,16 +95,4 @@ final class ImportFormatPrinter implements SegmentFramePrinter {
                                 : Deadline.isStoredRecord(
                                         frame.nameBytes(), frame.metadataBytes())));
     }
-
-    @Override
-    public void frame(String file, FrameReader frame) {}
-
-    @Override
-    public void corruption(String file, CorruptRange corruption) {}
-
-    @Override
-    public void missing(String file) {}
-
-    @Override
-    public void end(String file, long fileOffset, boolean tornTail) {}
 }

@@ -201,31 +201,11 @@ final class SegmentDumper {
             throws IOException {
         SegmentDumper scan =
                 new SegmentDumper(
-                        new EventVisitor(handler),
+                        (_, frame) -> handler.accept(frame),
                         new Range(0, Long.MAX_VALUE),
                         /* withEvents= */ true,
                         progress);
         scan.partition(store, partitionId);
-    }
-
-    private record EventVisitor(SegmentFramePrinter.EventHandler handler)
-            implements SegmentFramePrinter {
-        @Override
-        public void event(String file, FrameReader frame) throws IOException {
-            handler.accept(frame);
-        }
-
-        @Override
-        public void frame(String file, FrameReader frame) {}
-
-        @Override
-        public void corruption(String file, CorruptRange corruption) {}
-
-        @Override
-        public void missing(String file) {}
-
-        @Override
-        public void end(String file, long fileOffset, boolean tornTail) {}
     }
 
     /** Returns false only if checkpoints show that the segment has no sequence in the range. */

@@ -11,17 +11,17 @@ import java.io.IOException;
 interface SegmentFramePrinter {
 
     /** Prints a frame without its events. */
-    void frame(String file, FrameReader frame) throws IOException;
+    default void frame(String file, FrameReader frame) throws IOException {}
 
     /** Prints the frame reader's current event. */
     void event(String file, FrameReader frame) throws IOException;
 
-    void corruption(String file, CorruptRange corruption) throws IOException;
+    default void corruption(String file, CorruptRange corruption) throws IOException {}
 
-    void missing(String file) throws IOException;
+    default void missing(String file) throws IOException {}
 
     /** Prints the offset at which a segment's log ends, and whether a torn write follows. */
-    void end(String file, long fileOffset, boolean tornTail) throws IOException;
+    default void end(String file, long fileOffset, boolean tornTail) throws IOException {}
 
     /**
      * Ends the dump of a partition or stream. The printer may need other events of the partition.

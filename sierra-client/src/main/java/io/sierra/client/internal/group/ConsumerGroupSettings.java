@@ -1,5 +1,6 @@
 package io.sierra.client.internal.group;
 
+import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import java.io.IOException;
@@ -81,13 +82,7 @@ public final class ConsumerGroupSettings {
         if (isFromLatest) {
             words.addAll(List.of("FROM", "LATEST"));
         }
-        if (!prefixes.equals(StreamPrefixes.ALL)) {
-            prefixes.each().forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
-        }
-        if (!names.isEmpty()) {
-            words.addAll(List.of("NAMES", names.size()));
-            words.addAll(names);
-        }
+        words.addAll(SubscriptionFilter.optionsOf(prefixes, names));
         if (filterVersion > 0) {
             words.addAll(List.of("FILTERVERSION", filterVersion));
         }

@@ -236,8 +236,11 @@ public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocal
     }
 
     public StreamGeneration generation(String stream) {
-        return dispatcher.await(
-                StreamGeneration.of(dispatcher, stream, AppendRequest.keyOf(stream)));
+        return dispatcher.await(generationAsync(stream));
+    }
+
+    private CompletableFuture<StreamGeneration> generationAsync(String stream) {
+        return StreamGeneration.of(dispatcher, stream, AppendRequest.keyOf(stream));
     }
 
     /** Returns the latest timestamp of a stream's trimmed events, or null if it is unknown. */
@@ -256,8 +259,7 @@ public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocal
     /** Like {@link #generation(String)}, but waits for at most {@code timeoutMillis}. */
     public StreamGeneration generation(String stream, long timeoutMillis)
             throws InterruptedException, ExecutionException, TimeoutException {
-        return StreamGeneration.of(dispatcher, stream, AppendRequest.keyOf(stream))
-                .get(timeoutMillis, TimeUnit.MILLISECONDS);
+        return generationAsync(stream).get(timeoutMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Returns true if the event that was stored at this sequence has expired. */
@@ -299,21 +301,15 @@ public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocal
                 .thenCompose(event ->
                         event.isPresent()
                                 ? CompletableFuture.completedFuture(true)
-                                : haveExpired(appended)
-                                        .thenCompose(expired ->
-                                                expired
-                                                        ? CompletableFuture.completedFuture(true)
-                                                        : whenVisible(
-                                                                id,
-                                                                scope,
-                                                                since,
-                                                                dispatcher.timeoutNanos(),
-                                                                1)));
+                                : haveExpired(appended))
+                .thenCompose(isSettled ->
+                        isSettled
+                                ? CompletableFuture.completedFuture(true)
+                                : whenVisible(id, scope, since, dispatcher.timeoutNanos(), 1));
     }
 
     private CompletableFuture<Boolean> haveExpired(Appended appended) {
-        return StreamGeneration.of(
-                        dispatcher, appended.stream(), AppendRequest.keyOf(appended.stream()))
+        return generationAsync(appended.stream())
                 .handle((generation, failure) ->
                         failure == null && generation.firstRetained() > appended.lastVersion());
     }

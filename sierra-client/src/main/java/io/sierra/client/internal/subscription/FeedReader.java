@@ -96,7 +96,7 @@ final class FeedReader {
             token.hashes()[partition] = checkpoint.precedingHash();
         }
         List<Object> words = new ArrayList<>(List.of("EFEED", "AFTER", token.encode()));
-        words.addAll(link.filter(prefixes));
+        words.addAll(SubscriptionFilter.optionsOf(prefixes, link.names()));
         if (!name.isEmpty()) {
             words.addAll(List.of("NAME", name));
         }

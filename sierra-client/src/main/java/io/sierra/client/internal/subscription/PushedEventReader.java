@@ -90,7 +90,8 @@ final class PushedEventReader {
         }
         words.addAll(List.of("WINDOW", WINDOW, "WITH", "CAUGHTUP"));
         words.addAll(List.of("HEARTBEAT", SubscriptionConnection.HEARTBEAT_MILLIS));
-        words.addAll(link.filter(StreamPrefixes.of(link.cursor().scope.prefixes().common())));
+        StreamPrefixes common = StreamPrefixes.of(cursor.scope.prefixes().common());
+        words.addAll(SubscriptionFilter.optionsOf(common, link.names()));
         send(words, link::requireSuccess);
     }
 

@@ -5,9 +5,7 @@ import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.consumer.StreamPrefixes;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -33,19 +31,6 @@ record SubscriptionConnection(
     void send(List<Object> words) throws IOException {
         server.write(words);
         server.flush();
-    }
-
-    /** Returns the options that select streams and event names. */
-    List<Object> filter(StreamPrefixes prefixes) {
-        List<Object> words = new ArrayList<>();
-        if (!prefixes.equals(StreamPrefixes.ALL)) {
-            prefixes.each().forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
-        }
-        if (!names.isEmpty()) {
-            words.addAll(List.of("NAMES", names.size()));
-            words.addAll(names);
-        }
-        return words;
     }
 
     RespValue requireSuccess(RespValue reply) throws IOException {

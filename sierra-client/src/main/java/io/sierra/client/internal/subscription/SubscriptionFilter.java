@@ -41,6 +41,19 @@ public record SubscriptionFilter(
         return new StreamPrefixes(all);
     }
 
+    /** Returns the options of a command that select streams and event names. */
+    public static List<Object> optionsOf(StreamPrefixes prefixes, List<String> names) {
+        List<Object> words = new ArrayList<>();
+        if (!prefixes.equals(StreamPrefixes.ALL)) {
+            prefixes.each().forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
+        }
+        if (!names.isEmpty()) {
+            words.addAll(List.of("NAMES", names.size()));
+            words.addAll(names);
+        }
+        return words;
+    }
+
     @Override
     public String toString() {
         if (stream != null) {
