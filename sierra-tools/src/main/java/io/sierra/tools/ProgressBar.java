@@ -18,20 +18,15 @@ public final class ProgressBar {
     private static final int BAR_WIDTH = 30;
 
     public enum Unit {
-        EVENTS {
-            @Override
-            String text(long count, double seconds) {
-                return "%,d events, %,.0f/s".formatted(count, count / seconds);
-            }
-        },
-        BYTES {
-            @Override
-            String text(long count, double seconds) {
-                return "%,.1f MB, %,.1f MB/s".formatted(count / 1e6, count / 1e6 / seconds);
-            }
-        };
+        EVENTS,
+        BYTES;
 
-        abstract String text(long count, double seconds);
+        String text(long count, double seconds) {
+            return switch (this) {
+                case EVENTS -> "%,d events, %,.0f/s".formatted(count, count / seconds);
+                case BYTES -> "%,.1f MB, %,.1f MB/s".formatted(count / 1e6, count / 1e6 / seconds);
+            };
+        }
     }
 
     private final PrintWriter out;

@@ -34,17 +34,14 @@ public abstract class ToolCommand implements Callable<Integer> {
 
     /** Creates a progress bar that {@link #clearProgress} removes if the command fails. */
     protected final ProgressBar progress(ProgressBar.Unit unit) {
-        return register(ProgressBar.on(err(), unit));
+        progress = ProgressBar.on(err(), unit);
+        return progress;
     }
 
     /** Like {@link #progress(ProgressBar.Unit)}, for a command that prints continuously. */
     protected final ProgressBar progressBesideOutput(ProgressBar.Unit unit) {
-        return register(ProgressBar.besideOutput(err(), unit));
-    }
-
-    private ProgressBar register(ProgressBar bar) {
-        progress = bar;
-        return bar;
+        progress = ProgressBar.besideOutput(err(), unit);
+        return progress;
     }
 
     /** Removes the progress bar, so that an error message starts on an empty line. */

@@ -13,7 +13,6 @@ import io.sierra.server.info.QuorumReport;
 import io.sierra.server.info.ReplicationLag;
 import io.sierra.server.info.RestartReadiness;
 import io.sierra.server.info.RestoreStatus;
-import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.remote.AbstractRemoteCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -272,22 +271,17 @@ final class StatusCommand extends AbstractRemoteCommand {
                     ? nextRestart(client, client.queryAllNodes(status.get()))
                     : new RestartReadiness(RestartReadiness.Answer.INTERRUPTS, standaloneMessage());
         } catch (RespValue.RefusedException e) {
-            throw failure(e);
+            throw ClusterRequestFailure.of(server(), e);
         } catch (IOException e) {
             return new RestartReadiness(
                     RestartReadiness.Answer.WAIT, "no response from " + server());
         }
     }
 
+    /** Checks the replicas, rechecking a lagging node that may soon catch up. */
     private static RestartReadiness nextRestart(
             ClusterStatusClient client, List<ClusterStatus> statuses) throws InterruptedException {
-        return checkOnlineReplicas(client, statuses)
-                .withOfflineReplicaCheck(statuses.getFirst(), client.problems());
-    }
 
-    /** Checks the online replicas, rechecking a lagging node that may soon catch up. */
-    private static RestartReadiness checkOnlineReplicas(
-            ClusterStatusClient client, List<ClusterStatus> statuses) throws InterruptedException {
         RestartReadiness next = client.checkOnlineReplicas(statuses, statuses);
         for (int attempt = 0;
                 attempt < MAX_LAG_RECHECKS && next.answer() == RestartReadiness.Answer.LAGS;
@@ -299,19 +293,15 @@ final class StatusCommand extends AbstractRemoteCommand {
                 next = client.checkOnlineReplicas(statuses, now);
             }
         }
-        return next;
+        return next.withOfflineReplicaCheck(statuses.getFirst(), client.problems());
     }
 
     private Optional<ClusterStatus> query(ClusterStatusClient client) {
         try {
             return client.query();
         } catch (IOException e) {
-            throw failure(e);
+            throw ClusterRequestFailure.of(server(), e);
         }
-    }
-
-    private CommandFailedException failure(IOException e) {
-        return ClusterRequestFailure.of(server(), e);
     }
 
     private void printJson(

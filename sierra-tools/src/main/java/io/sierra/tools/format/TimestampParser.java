@@ -8,6 +8,7 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -144,12 +145,8 @@ public final class TimestampParser {
                     return unit;
                 }
             }
-            throw new TypeConversionException(
-                    "'%s' must be one of %s"
-                            .formatted(
-                                    text,
-                                    String.join(
-                                            ", ", units.stream().map(String::valueOf).toList())));
+            String names = units.stream().map(String::valueOf).collect(Collectors.joining(", "));
+            throw new TypeConversionException("'%s' must be one of %s".formatted(text, names));
         }
     }
 }

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -183,18 +182,17 @@ public final class DeadlineImporter implements AutoCloseable {
         return command;
     }
 
-    void report(Consumer<String> warn) {
+    void report() {
         if (imported > 0) {
-            warn.accept("imported %,d deadlines".formatted(imported));
+            job.log().warn("imported %,d deadlines".formatted(imported));
         }
         if (canceled > 0) {
-            warn.accept(
-                    "skipped %,d deadlines: a later line cancels them, or this store has had them before"
-                            .formatted(canceled));
+            job.log()
+                    .warn(
+                            "skipped %,d deadlines: a later line cancels them, or this store has had them before"
+                                    .formatted(canceled));
         }
-        if (imported + canceled < total) {
-            warn.accept("%,d deadlines were not imported".formatted(total - imported - canceled));
-        }
+        job.log().warn(total - imported - canceled, "deadlines were not imported");
     }
 
     @Override

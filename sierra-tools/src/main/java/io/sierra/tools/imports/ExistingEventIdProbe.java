@@ -23,10 +23,6 @@ final class ExistingEventIdProbe {
 
     private ExistingEventIdProbe() {}
 
-    static boolean isStored(EventLine event, ReconnectingClient link) throws IOException {
-        return !(probe(List.of(event), link).getFirst() instanceof RespValue.Failed);
-    }
-
     /** Returns each event's stored version, {@link #MISSING} or {@link #UNKNOWN_VERSION}. */
     static List<Long> versionsOf(List<EventLine> events, ReconnectingClient link)
             throws IOException {

@@ -132,10 +132,26 @@ public final class ImportOptions {
                         + " the events that the file cannot prove to be erased.")
     private boolean keepsDeleted;
 
-    @Mixin private ServerStateOptions serverState = new ServerStateOptions();
+    @Option(
+            names = "--without-policies",
+            description =
+                    "Import although this store lacks the retention policies of the exported store,"
+                            + " and print the commands that set them.")
+    private boolean withoutPolicies;
 
-    ServerStateOptions serverState() {
-        return serverState;
+    @Option(
+            names = "--without-groups",
+            description =
+                    "Import although this store lacks the Redis Streams groups of the exported"
+                            + " store, and print the commands that create them.")
+    private boolean withoutGroups;
+
+    boolean withoutPolicies() {
+        return withoutPolicies;
+    }
+
+    boolean withoutGroups() {
+        return withoutGroups;
     }
 
     boolean renumbers() {

@@ -79,7 +79,7 @@ public final class Importer implements AutoCloseable {
         this.deadlines = new DeadlineImporter(job);
         this.erasures = new ErasureImporter(job);
         this.selector = job.newSelector(log::warn);
-        this.serverState = new ServerStateCheck(options.serverState());
+        this.serverState = new ServerStateCheck(options);
         this.appender =
                 new EventAppender(job, guard, reimports, snapshots::onStored, this::onRejected);
     }
@@ -201,7 +201,7 @@ public final class Importer implements AutoCloseable {
                 file.requireNoReadError();
                 sendDeferredSnapshots();
                 importCheckpoints();
-                snapshots.report(log::warn);
+                snapshots.report(log);
                 deadlines.applyAll(this::onRejected);
             }
         } catch (ImportAbortedException _) {
@@ -212,7 +212,7 @@ public final class Importer implements AutoCloseable {
             }
             selector.report();
             log.warn(snapshots.notImported(), "snapshots were not imported");
-            deadlines.report(log::warn);
+            deadlines.report();
             appender.report(/* wasValidated= */ input.isRepeatable());
             if (!input.isRepeatable()) {
                 file.notes().forEach(log::warn);

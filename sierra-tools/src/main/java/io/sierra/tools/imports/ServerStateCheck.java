@@ -11,11 +11,11 @@ import java.util.function.Consumer;
 
 /** Finds the retention policies and Redis Streams groups that an import would leave behind. */
 final class ServerStateCheck {
-    private final ServerStateOptions options;
+    private final ImportOptions options;
     private final RetentionPolicyComparison policies = new RetentionPolicyComparison();
     private final StreamGroupComparison groups = new StreamGroupComparison();
 
-    ServerStateCheck(ServerStateOptions options) {
+    ServerStateCheck(ImportOptions options) {
         this.options = options;
     }
 

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
@@ -193,14 +192,12 @@ final class SnapshotImporter implements AutoCloseable {
     }
 
     /** Reports the snapshots that were not stored; throws if they needed --renumber. */
-    void report(Consumer<String> warn) {
-        if (skipped > 0) {
-            warn.accept(
-                    "%,d snapshots were skipped: they cannot be adjusted to the versions in this store"
-                            .formatted(skipped));
-        }
+    void report(ImportProgressReporter log) {
+        log.warn(
+                skipped,
+                "snapshots were skipped: they cannot be adjusted to the versions in this store");
         if (!withoutState.isEmpty()) {
-            warn.accept(
+            log.warn(
                     "the newest snapshot of these streams was skipped, so their state may lack the"
                             + " trimmed events:"
                             + StreamRef.list(withoutState));

@@ -55,12 +55,10 @@ final class IntegrityCheckCommands {
                                 planned,
                                 bytesPerSecond());
                 return report.end(check(files, report));
-            } catch (StorageUnavailableException e) {
+            } catch (StorageUnavailableException | SettingsException e) {
                 return couldNotRun(e.getMessage());
             } catch (IOException e) {
                 return couldNotRun(e.getClass() == IOException.class ? e.getMessage() : e);
-            } catch (SettingsException e) {
-                return couldNotRun(e.getMessage());
             }
         }
 

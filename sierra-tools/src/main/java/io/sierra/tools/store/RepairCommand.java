@@ -198,16 +198,12 @@ repair cannot use the backups in %s, because they were made with --address, or o
 
     private RepairPlan plan(StoreFiles store, Optional<BackupTarget> backups) throws IOException {
         Optional<Instant> acceptLossAt = acceptLoss ? Optional.of(Instant.now()) : Optional.empty();
-        ReadProgressBar progress = newProgress(RepairPlanner.plannedBytes(store));
+        long plannedBytes = RepairPlanner.plannedBytes(store);
+        ReadProgressBar progress = new ReadProgressBar(progress(ProgressBar.Unit.BYTES));
+        progress.addPlannedBytes(plannedBytes);
         RepairPlan plan = RepairPlanner.plan(store, backups, acceptLossAt, progress);
         progress.end();
         return plan;
-    }
-
-    private ReadProgressBar newProgress(long plannedBytes) {
-        ReadProgressBar progress = new ReadProgressBar(progress(ProgressBar.Unit.BYTES));
-        progress.addPlannedBytes(plannedBytes);
-        return progress;
     }
 
     private int verify(Path directory) throws IOException {

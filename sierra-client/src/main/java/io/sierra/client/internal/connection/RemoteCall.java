@@ -188,9 +188,7 @@ public final class RemoteCall<T> {
     @Nullable String readLeadingReplies(RespReader in) throws IOException {
         String rejection = null;
         for (int i = 0; i < repliesBefore; i++) {
-            if (in.peek() != '-') {
-                in.skip();
-            } else if (rejection == null) {
+            if (in.peek() == '-' && rejection == null) {
                 rejection = in.error();
             } else {
                 in.skip();

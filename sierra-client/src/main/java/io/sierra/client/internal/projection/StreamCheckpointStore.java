@@ -21,7 +21,6 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Properties;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -98,26 +97,9 @@ public final class StreamCheckpointStore implements CheckpointStore {
         this.readNanos = System.nanoTime() - CACHE_NANOS;
     }
 
+    /** Runs one transaction at a time, on the caller's thread. */
     @Override
-    public <T> T transact(Transaction<T> transaction) throws Exception {
-        return Objects.requireNonNull(transactOrFlush(transaction));
-    }
-
-    /** Runs one transaction at a time, on the caller's thread. Flushes if there is none. */
-    private synchronized <T> @Nullable T transactOrFlush(@Nullable Transaction<T> transaction)
-            throws Exception {
-        if (transaction != null) {
-            return run(transaction);
-        }
-        if (!unsaved.isEmpty()) {
-            isUrgent = true;
-            var unused = run(Operations::positions);
-        }
-        readNanos = System.nanoTime() - CACHE_NANOS;
-        return null;
-    }
-
-    private <T> T run(Transaction<T> transaction) throws Exception {
+    public synchronized <T> T transact(Transaction<T> transaction) throws Exception {
         for (int attempt = 1; ; attempt++) {
             if (System.nanoTime() - readNanos >= CACHE_NANOS) {
                 read();
@@ -306,8 +288,12 @@ public final class StreamCheckpointStore implements CheckpointStore {
     }
 
     @Override
-    public void flush() throws Exception {
-        var unused = transactOrFlush(/* transaction= */ null);
+    public synchronized void flush() throws Exception {
+        if (!unsaved.isEmpty()) {
+            isUrgent = true;
+            var unused = transact(Operations::positions);
+        }
+        readNanos = System.nanoTime() - CACHE_NANOS;
     }
 
     /**
