@@ -22,7 +22,7 @@ public abstract class ToolCommand implements Callable<Integer> {
     @Spec private @Nullable CommandSpec spec;
     private @Nullable ProgressBar progress;
 
-    /** Standard output, for results. */
+    /** Standard output, for results. Both writers flush at each println and printf. */
     protected final PrintWriter out() {
         return commandLine().getOut();
     }

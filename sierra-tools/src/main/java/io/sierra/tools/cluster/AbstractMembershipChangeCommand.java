@@ -51,7 +51,6 @@ abstract class AbstractMembershipChangeCommand extends AbstractRemoteCommand {
                             out().println(
                                             "note: without permission for INFO, the command cannot"
                                                 + " check whether the number of replicas falls"));
-            out().flush();
             return 0;
         } catch (IOException e) {
             String error = String.valueOf(e.getMessage());

@@ -54,7 +54,6 @@ final class ClusterKeysCommand extends ToolCommand {
                         "created %s: copy this file to all nodes and set cluster.keys to its"
                                 + " path%n",
                         target);
-        out().flush();
         return 0;
     }
 }

@@ -51,7 +51,6 @@ public final class RecoverCommand extends AbstractDataDirectoryCommand {
             report(recovery);
             if (!yes && !ConfirmationPrompt.ask(LOST_DISKS, out())) {
                 out().println("nothing was changed");
-                out().flush();
                 return 1;
             }
             recovery.leaveCluster();
@@ -60,7 +59,6 @@ public final class RecoverCommand extends AbstractDataDirectoryCommand {
                         "recovered %s: start this node as before, and start the other nodes with"
                                 + " empty data directories%n",
                         directory);
-        out().flush();
         return 0;
     }
 
@@ -111,6 +109,5 @@ public final class RecoverCommand extends AbstractDataDirectoryCommand {
         out.println(
                 "To keep the data of all surviving nodes, use `sierradb cluster recover-partitions`"
                         + " instead.");
-        out.flush();
     }
 }

@@ -68,12 +68,10 @@ final class RecoverPartitionsCommand extends AbstractRemoteCommand {
         print(plan);
         if (count(plan, "recover") > 0) {
             out().println(ERASURES_AND_BACKUPS);
-            out().flush();
         }
         boolean isWanted = !dryRun && count(plan, "recover") > 0;
         if (!isWanted || !(yes || ConfirmationPrompt.ask(RecoverCommand.LOST_DISKS, out()))) {
             out().println("nothing was changed");
-            out().flush();
             return isWanted || count(plan, "blocked") > 0 ? 1 : 0;
         }
         List<Outcome> result = send("APPLY");
@@ -89,7 +87,6 @@ final class RecoverPartitionsCommand extends AbstractRemoteCommand {
                                 ? ""
                                 : "start node %s with an empty data directory, and "
                                         .formatted(StatusReport.indexes(lost)));
-        out().flush();
         return count(result, "blocked") > 0 ? 1 : 0;
     }
 
@@ -106,7 +103,6 @@ final class RecoverPartitionsCommand extends AbstractRemoteCommand {
                                 outcome.detail);
             }
         }
-        out().flush();
     }
 
     private static long count(List<Outcome> outcomes, String action) {

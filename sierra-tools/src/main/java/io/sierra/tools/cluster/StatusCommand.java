@@ -102,7 +102,6 @@ final class StatusCommand extends AbstractRemoteCommand {
         Optional<ClusterStatus> answer = query(client);
         if (answer.isEmpty()) {
             out().println(json ? "{}" : standaloneMessage());
-            out().flush();
             // Scripts recognize a standalone server by the empty JSON object.
             PrintWriter warnings = json ? err() : out();
             client.clockJumps()
@@ -110,7 +109,6 @@ final class StatusCommand extends AbstractRemoteCommand {
                     .forEach(millis ->
                             warnings.println(ClockJumpWarning.format("this server", millis)));
             client.restoreStatesOf(0).forEach(state -> warnings.println(state.advice()));
-            warnings.flush();
             return 0;
         }
         ClusterStatus status = answer.get();
@@ -121,7 +119,6 @@ final class StatusCommand extends AbstractRemoteCommand {
         } else {
             print(client, statuses);
         }
-        out().flush();
         return watch ? watch(client, statuses) : exitCodeOf(status, client);
     }
 
@@ -142,7 +139,6 @@ final class StatusCommand extends AbstractRemoteCommand {
     private void printLoginWarnings(ClusterStatusClient client) {
         client.passwordWarning().ifPresent(err()::println);
         client.unverifiedNote().ifPresent(err()::println);
-        err().flush();
     }
 
     private String standaloneMessage() {
@@ -191,7 +187,6 @@ final class StatusCommand extends AbstractRemoteCommand {
             client.archives()
                     .forEach((node, use) -> out().printf("node %d has %s%n", node, use.describe()));
         }
-        out().flush();
         new CorruptionReport(client.problems(), planner.candidates()).print(out());
         new NodeReplacementReport(hasPlan ? recheck(client, statuses).orElse(planner) : planner)
                 .print(out());
@@ -221,7 +216,6 @@ final class StatusCommand extends AbstractRemoteCommand {
             } else {
                 out().println("no node responds");
             }
-            out().flush();
         }
         return exitCodeOf(statuses.getFirst(), client);
     }
@@ -241,7 +235,6 @@ final class StatusCommand extends AbstractRemoteCommand {
             if (!next.toString().equals(lastPrinted)) {
                 lastPrinted = next.toString();
                 out().println(lastPrinted);
-                out().flush();
             }
             switch (next.answer()) {
                 case READY -> {

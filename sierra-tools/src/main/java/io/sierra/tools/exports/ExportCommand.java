@@ -87,7 +87,6 @@ public final class ExportCommand extends AbstractRemoteCommand {
             } else {
                 progress.clear();
                 out().println(summary(written, progress));
-                out().flush();
             }
             if (deadlines != null && deadlines.written() > 0) {
                 err().printf("exported %,d pending deadlines%n", deadlines.written());

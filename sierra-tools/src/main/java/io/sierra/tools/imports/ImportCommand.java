@@ -106,7 +106,6 @@ public @Command(
                     out().printf("%,d events compared: %,d differences%n", events, log.problems());
                 }
             }
-            out().flush();
             return log.problems() == 0 ? 0 : 1;
         } catch (ImportStoppedException _) {
             return 1; // the signal determines the exit code of the process
@@ -151,6 +150,5 @@ public @Command(
                 summary.failed(),
                 summary.skipped() == 0 ? "" : ", %,d skipped".formatted(summary.skipped()),
                 summary.erased() == 0 ? "" : ", %,d erased".formatted(summary.erased()));
-        out.flush();
     }
 }

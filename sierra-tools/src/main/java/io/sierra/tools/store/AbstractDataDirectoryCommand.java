@@ -80,7 +80,6 @@ public abstract class AbstractDataDirectoryCommand extends ToolCommand {
         }
         ServerConfig loaded = SettingsLoader.loadOffline(host, configFile, flags);
         loaded.warnings().forEach(warning -> err().println("sierradb: " + warning));
-        err().flush();
         FileOwnership.setDataDirectory(loaded.settings().directory());
         return loaded;
     }

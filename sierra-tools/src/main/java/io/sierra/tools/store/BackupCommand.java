@@ -246,8 +246,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
                             "sierradb: warning: the backup is complete, but is not reported to"
                                 + " monitoring, which needs write permission and free space in %s:"
                                 + " %s%n",
-                            directory, e.getMessage())
-                    .flush();
+                            directory, e.getMessage());
         }
     }
 
@@ -305,7 +304,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
                         location,
                         continuous.options(skipChecksums),
                         InstantSource.system(),
-                        line -> out().printf("%s%n", line).flush());
+                        line -> out().printf("%s%n", line));
         try (ContinuousBackupRunner follower =
                 new ContinuousBackupRunner(
                         server,
@@ -398,27 +397,22 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
             }
             BackupProgress.printConsistencyNote(manifest, out);
             if (progress.isIncomplete()) {
-                out.flush();
                 return 1;
             }
             if (progress.corruptionCount() == 0 && manifest.corruptions().isEmpty()) {
-                out.flush();
                 OptionalInt kept = keep == null ? OptionalInt.empty() : OptionalInt.of(keep);
                 new BackupPruner(backups)
                         .prune(kept)
                         .forEach(id -> out.println("removed backup " + id));
-                out.flush();
                 if (!isPartial) { // must not silence the alert on the age of the last backup
                     onCompleted.run();
                 }
                 return 0;
             }
-            out.flush();
             new BackupPruner(backups).removeUnreferencedFiles();
             err.println(
                     "sierradb: the store is corrupt; the backup contains all intact data, and older"
                             + " backups are unchanged");
-            err.flush();
             return 1;
         }
     }

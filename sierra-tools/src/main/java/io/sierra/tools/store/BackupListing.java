@@ -58,16 +58,13 @@ final class BackupListing {
                                     ? ""
                                     : ", INCOMPLETE",
                     !found.isEmpty() ? ", DAMAGED" : verifies ? ", verified" : "");
-            out.flush();
         }
         points.describeRange().ifPresent(out::println);
-        out.flush();
         if (verifies) {
             problems.addAll(points.verify());
             points.newestTime().flatMap(RecoveryPoints::describeClockSkew).ifPresent(problems::add);
         }
         problems.forEach(err::println);
-        err.flush();
         return problems.isEmpty() ? 0 : 1;
     }
 }

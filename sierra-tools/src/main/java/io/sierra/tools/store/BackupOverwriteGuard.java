@@ -128,7 +128,6 @@ final class BackupOverwriteGuard {
                     "sierradb: the target holds erasures that the server lacks. Repeat only the"
                             + " correct ones, in redis-cli:");
             commands.forEach(command -> err.println("  " + command));
-            err.flush();
         }
         if (!undone.isEmpty()) {
             throw new CommandFailedException(
@@ -186,6 +185,5 @@ final class BackupOverwriteGuard {
                 newest.isPresent()
                         ? "--to-time " + newest.get()
                         : "--backup " + points.baseBackupIdFor(Optional.empty()));
-        err.flush();
     }
 }

@@ -109,7 +109,6 @@ final class BackupProgress implements BackupListener, AutoCloseable {
         corruptionCount++;
         progress.clear();
         err.println("corrupt: " + ControlCharacters.escape(problem));
-        err.flush();
     }
 
     @Override
@@ -119,7 +118,6 @@ final class BackupProgress implements BackupListener, AutoCloseable {
                 "sierradb: warning: %s. The new backup does not depend on that data; check the"
                         + " older backups with --verify%n",
                 ControlCharacters.escape(problem));
-        err.flush();
     }
 
     @Override
@@ -130,7 +128,6 @@ final class BackupProgress implements BackupListener, AutoCloseable {
                         + problem.lines()
                                 .map(ControlCharacters::escape)
                                 .collect(Collectors.joining(System.lineSeparator())));
-        err.flush();
     }
 
     @Override
@@ -187,7 +184,6 @@ final class BackupProgress implements BackupListener, AutoCloseable {
                                 + " share, except that an erasure up to + also covers the earlier"
                                 + " events of its stream"
                         : "tombstones are not applied");
-        err.flush();
     }
 
     /** Prints the deletions from later backups that a restore applied and skipped. */
@@ -203,7 +199,6 @@ final class BackupProgress implements BackupListener, AutoCloseable {
                     "note: the backup is not a point-in-time snapshot across partitions: it may"
                         + " contain an event but lack one that was acknowledged slightly earlier in"
                         + " another partition");
-            out.flush();
         }
     }
 

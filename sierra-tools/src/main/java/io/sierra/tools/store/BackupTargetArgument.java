@@ -31,7 +31,7 @@ final class BackupTargetArgument {
                 resolver,
                 /* staging= */ null,
                 S3OutageRetrier.patient(
-                        line -> err.printf("sierradb: %s%n", line).flush(),
+                        line -> err.printf("sierradb: %s%n", line),
                         System::nanoTime,
                         LockSupport::parkNanos));
     }

@@ -147,11 +147,10 @@ final class ContinuousBackupRunner implements AutoCloseable {
         } catch (DivergedStoreException e) {
             if (guard.sealIfReplaced(source)) {
                 err.printf(
-                                "sierradb: a restored store has replaced this store, which is now"
-                                        + " sealed and rejects appends. If that takeover was a"
-                                        + " mistake, run ERESTORE UNSEAL, and take the target"
-                                        + " back%n")
-                        .flush();
+                        "sierradb: a restored store has replaced this store, which is now"
+                                + " sealed and rejects appends. If that takeover was a"
+                                + " mistake, run ERESTORE UNSEAL, and take the target"
+                                + " back%n");
             }
             throw e;
         } catch (IOException e) {
@@ -189,18 +188,16 @@ final class ContinuousBackupRunner implements AutoCloseable {
 
     private void print(ContinuousBackup.Point point) {
         out.printf(
-                        "recovery point %s: %,d events%s%n",
-                        point.time(),
-                        point.events(),
-                        listener.isIncomplete() ? "; not reported to monitoring" : "")
-                .flush();
+                "recovery point %s: %,d events%s%n",
+                point.time(),
+                point.events(),
+                listener.isIncomplete() ? "; not reported to monitoring" : "");
     }
 
     private void warn(String context, Exception cause) {
         err.printf(
-                        "sierradb: %s%s; retrying%n",
-                        context, cause instanceof FileSystemException ? cause : cause.getMessage())
-                .flush();
+                "sierradb: %s%s; retrying%n",
+                context, cause instanceof FileSystemException ? cause : cause.getMessage());
     }
 
     @Override

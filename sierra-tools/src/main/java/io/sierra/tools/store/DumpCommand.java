@@ -126,7 +126,6 @@ final class DumpCommand extends AbstractDataDirectoryCommand {
             }
         }
         progress.end();
-        out.flush();
         return dump.foundCorruption() ? 1 : 0;
     }
 
@@ -135,7 +134,6 @@ final class DumpCommand extends AbstractDataDirectoryCommand {
         err.println(
                 "note: the file is not in a store or backup target, so only its own tombstones"
                         + " apply; specify its store with --dir");
-        err.flush();
     }
 
     private SegmentFramePrinter printerTo(PrintWriter out) throws IOException {

@@ -52,8 +52,7 @@ final class FindCommand extends AbstractDataDirectoryCommand {
             progress.end();
             err().printf(
                             "found the text in %,d of %,d files%s%n",
-                            matches, files, isIncomplete ? ", but the search is INCOMPLETE" : "")
-                    .flush();
+                            matches, files, isIncomplete ? ", but the search is INCOMPLETE" : "");
             return matches > 0 || isIncomplete ? 1 : 0;
         }
     }
@@ -61,7 +60,7 @@ final class FindCommand extends AbstractDataDirectoryCommand {
     private void printMatch(Path file) {
         matches++;
         clearProgress();
-        out().printf("%s%n", file).flush();
+        out().printf("%s%n", file);
     }
 
     private void printFailure(String subject, IOException cause) {
@@ -69,7 +68,6 @@ final class FindCommand extends AbstractDataDirectoryCommand {
         clearProgress();
         err().printf(
                         "cannot search %s: %s%n",
-                        subject, cause instanceof FileSystemException ? cause : cause.getMessage())
-                .flush();
+                        subject, cause instanceof FileSystemException ? cause : cause.getMessage());
     }
 }

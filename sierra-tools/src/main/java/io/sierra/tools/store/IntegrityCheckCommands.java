@@ -68,7 +68,6 @@ final class IntegrityCheckCommands {
                             "sierradb: "
                                     + ExceptionMessageSimplifier.withoutClassNames(
                                             String.valueOf(reason)));
-            err().flush();
             return EXIT_NOT_RUN;
         }
     }

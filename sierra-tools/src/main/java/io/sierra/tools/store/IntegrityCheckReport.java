@@ -77,7 +77,6 @@ final class IntegrityCheckReport implements StoreCheckListener {
     private void print(String line) {
         progress.clear();
         out.println(ControlCharacters.escape(line));
-        out.flush();
     }
 
     private static String label(StoreCheckFinding finding) {
@@ -113,7 +112,6 @@ final class IntegrityCheckReport implements StoreCheckListener {
         } else {
             out.println(summary(counts, seconds));
         }
-        out.flush();
         return findingCount == 0
                 ? IntegrityCheckCommands.EXIT_CLEAN
                 : IntegrityCheckCommands.EXIT_CORRUPT;

@@ -24,7 +24,6 @@ final class MissingPartitionsWarning {
                     "sierradb: warning: this cluster node may not hold every partition, so its data"
                             + " directory can lack events. To read the whole cluster, use `sierradb"
                             + " backup --address` or `sierradb export`");
-            err.flush();
         }
     }
 
@@ -34,7 +33,6 @@ final class MissingPartitionsWarning {
                 "sierradb: warning: backup %s is PARTIAL: it was made from one cluster node, has"
                         + " events of %d of %d partitions, and may lack acknowledged events%n",
                 backup.id(), backup.partitions().size(), backup.store().partitionCount());
-        err.flush();
     }
 
     /** Releases up to 0.4.0 did not mark partial backups, so the warning states the condition. */
@@ -45,7 +43,6 @@ final class MissingPartitionsWarning {
                             + " cluster node. If that cluster had more nodes than replicas, the"
                             + " restored store lacks events: restore a backup made with --address"
                             + " instead");
-            err.flush();
         }
     }
 

@@ -74,11 +74,9 @@ final class ReindexCommand extends AbstractDataDirectoryCommand {
             progress.clear();
             offlineReasons.forEach((partition, reason) ->
                     err().printf("partition %d is offline: %s%n", partition, reason));
-            err().flush();
             out.printf(
                     "rebuilt the indexes of %,d segments in %.1f s%n",
                     plan.segments(), progress.seconds());
-            out.flush();
             return offlineReasons.isEmpty() ? 0 : 1;
         }
     }

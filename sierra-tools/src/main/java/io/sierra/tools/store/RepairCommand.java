@@ -115,7 +115,6 @@ final class RepairCommand extends AbstractDataDirectoryCommand {
                 plan.problems()
                         .forEach(problem ->
                                 out().println("note: " + ControlCharacters.escape(problem)));
-                out().flush();
                 return 0;
             }
             if (plan.isEmpty() || !yes) {
@@ -125,11 +124,9 @@ final class RepairCommand extends AbstractDataDirectoryCommand {
                                         : "repair plan (add --yes to apply it):");
                 lines.forEach(out()::println);
                 out().println("nothing was changed");
-                out().flush();
                 return 1;
             }
             lines.forEach(out()::println);
-            out().flush();
             if (!plan.accepted().isEmpty()) {
                 try (Device device = FileDevice.open(directory)) {
                     HistoryIdFile.LOSS.create(device);
@@ -144,7 +141,6 @@ final class RepairCommand extends AbstractDataDirectoryCommand {
                                 "the server deletes the saved segments when it starts, because"
                                         + " they may hold erased events");
             }
-            out().flush();
         }
         return verify(directory);
     }

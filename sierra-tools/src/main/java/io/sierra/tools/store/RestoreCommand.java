@@ -217,8 +217,7 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
                         "sierradb: warning: skipping the newest backup, which is PARTIAL and may"
                                 + " lack events of an earlier backup: to restore it anyway, pass"
                                 + " --backup %s%n",
-                        partialId)
-                .flush();
+                        partialId);
     }
 
     private void requireValidOptions() {
@@ -340,7 +339,6 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
             double seconds = progress.end();
             printNotes(result, newest);
             exitCode = report.print(problems, err());
-            err().flush();
             progress.printDeletions(out);
             if (isByTime) {
                 out.println("recovery point " + manifest.finishedAt());
@@ -348,7 +346,6 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
             out.printf(
                     "restored backup %s to %s: %,d events, %,d bytes in %.1f s%n",
                     outcome.startId(), directory, result.events(), manifest.lengthBytes(), seconds);
-            out.flush();
         }
         if (result.hasDeadlineRecords() && result.isPromotion()) {
             PendingDeadlineReport.printWithoutCount(result.holdsDeadlines(), out);
@@ -368,7 +365,6 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
         RootOwnershipWarning.print(directory, out);
         result.coldDirectory().ifPresent(cold -> RootOwnershipWarning.print(Path.of(cold), out));
         out.println(keepsSequences ? KEPT_SEQUENCES_ADVICE : CONSUMER_ADVICE);
-        out.flush();
         return exitCode;
     }
 

@@ -29,6 +29,5 @@ final class StandbyRestoreReport {
         out.printf(
                 "a promotion would apply %,d bytes of deltas, up to the recovery point %s%n",
                 status.deltaBytes(), status.recoveryPoint());
-        out.flush();
     }
 }

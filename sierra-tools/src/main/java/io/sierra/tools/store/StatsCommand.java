@@ -63,7 +63,6 @@ final class StatsCommand extends AbstractDataDirectoryCommand {
             } else {
                 print(out(), stats, compressed);
             }
-            out().flush();
             return 0;
         }
     }

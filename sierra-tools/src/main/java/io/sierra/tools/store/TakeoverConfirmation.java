@@ -61,7 +61,6 @@ final class TakeoverConfirmation {
         if (origin.isPresent()) {
             printEventsSince(origin.get());
         }
-        err.flush();
         isConfirmed = isConfirmed || ConfirmationPrompt.ask("this store replaces that one", err);
         if (!isConfirmed) {
             throw new CommandFailedException(
