@@ -55,7 +55,7 @@ abstract class AbstractMembershipChangeCommand extends AbstractRemoteCommand {
         } catch (IOException e) {
             String error = String.valueOf(e.getMessage());
             throw e instanceof RespValue.RefusedException && error.startsWith("ERR ")
-                    ? new CommandFailedException(reasonOf(error), e)
+                    ? new CommandFailedException(error.substring("ERR ".length()), e)
                     : ClusterRequestFailure.of(server(), e);
         }
     }
@@ -104,10 +104,5 @@ abstract class AbstractMembershipChangeCommand extends AbstractRemoteCommand {
         CellReport.printCells(
                 ClusterInfoSection.parseCells(String.valueOf(plan.get("cells"))), out());
         return Integer.parseInt(String.valueOf(plan.get("replication_factor")));
-    }
-
-    /** Returns the message for an error reply, without the error code. */
-    private static String reasonOf(String error) {
-        return error.substring(error.indexOf(' ') + 1);
     }
 }

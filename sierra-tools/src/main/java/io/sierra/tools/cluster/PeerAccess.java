@@ -37,11 +37,7 @@ record PeerAccess(RemoteServer seed, String clusterId) {
 
     /** Returns true if the nodes are queried without the credentials that the user has given. */
     boolean withholdsCredentials() {
-        return hasCredentials() && !canVerify();
-    }
-
-    private boolean hasCredentials() {
-        return !seed.credentials().equals(Credentials.NONE);
+        return !seed.credentials().equals(Credentials.NONE) && !canVerify();
     }
 
     private boolean canVerify() {

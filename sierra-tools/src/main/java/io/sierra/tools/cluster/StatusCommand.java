@@ -274,7 +274,6 @@ final class StatusCommand extends AbstractRemoteCommand {
     /** Checks the replicas, rechecking a lagging node that may soon catch up. */
     private static RestartReadiness nextRestart(
             ClusterStatusClient client, List<ClusterStatus> statuses) throws InterruptedException {
-
         RestartReadiness next = client.checkOnlineReplicas(statuses, statuses);
         for (int attempt = 0;
                 attempt < MAX_LAG_RECHECKS && next.answer() == RestartReadiness.Answer.LAGS;

@@ -255,7 +255,6 @@ final class DeadlineExporter {
     }
 
     private void write(List<Pending> deadlines, EventLineWriter writer) throws IOException {
-
         Set<StreamRef> neverWritten =
                 StreamRef.neverWritten(
                         deadlines.stream()

@@ -113,7 +113,6 @@ final class DiskBackedQueue implements AutoCloseable {
                         /* partitionId= */ in.readInt(),
                         /* partitionSequence= */ in.readLong(),
                         /* afterEventId= */ readUuid(in)),
-
                 /* hasDerivedId= */ in.readBoolean());
     }
 

@@ -96,7 +96,6 @@ final class SnapshotMismatchPredictor {
     record Forecast(Set<StreamRef> mismatched, Set<StreamRef> withoutEvents) {}
 
     Forecast forecast(ImportTombstoneIndex tombstones, ReconnectingClient link) throws IOException {
-
         Forecast result = new Forecast(new HashSet<>(), new HashSet<>());
         for (List<StreamRef> part : BatchLimits.split(newest.keySet(), BatchLimits.LINES)) {
             for (var entry : StreamBounds.of(part, link).entrySet()) {

@@ -35,8 +35,13 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
 
-/** A backup target under a prefix of an S3 bucket. */
-final class S3ObjectStore implements ObjectStore {
+/**
+ * A backup target under a prefix of an S3 bucket.
+ *
+ * @param prefix empty, or ends with a slash
+ */
+record S3ObjectStore(S3Client client, String bucket, String prefix, S3OutageRetrier outages)
+        implements ObjectStore {
     /** S3 accepts up to 10,000 parts of at least 5 MB, so the largest segment (10 GB) fits. */
     static final int PART_BYTES = 8 << 20;
 
@@ -54,21 +59,6 @@ final class S3ObjectStore implements ObjectStore {
     private static final int RANGE_NOT_SATISFIABLE = 416;
     private static final int NOT_IMPLEMENTED = 501;
     private static final Pattern URL = Pattern.compile("(?i)s3://([\\w.-]+)(?:/+(.*?))?/*");
-
-    private final S3Client client;
-    private final String bucket;
-
-    /** Empty, or ends with a slash. */
-    private final String prefix;
-
-    private final S3OutageRetrier outages;
-
-    private S3ObjectStore(S3Client client, String bucket, String prefix, S3OutageRetrier outages) {
-        this.outages = outages;
-        this.client = client;
-        this.bucket = bucket;
-        this.prefix = prefix;
-    }
 
     /** Opens {@code s3://bucket/prefix}, and checks that the bucket can be listed. */
     static ObjectStore open(String url, S3ClientBuilder builder, S3OutageRetrier outages)

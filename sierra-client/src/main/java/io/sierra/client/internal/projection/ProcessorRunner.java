@@ -40,6 +40,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +79,12 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     @Published
     private volatile PublishedState view =
-            new PublishedState(SelectionRegistry.NONE, null, "", 0, 0, false, 0);
+            new PublishedState(SelectionRegistry.NONE, null, "", 0, false);
+
+    /** The number of parked events across all instances. Written by the processor's thread. */
+    @Published private volatile int parked;
+
+    private final AtomicLong ticks = new AtomicLong();
 
     /** The number of resets through this client, which outdate the published state at once. */
     private final AtomicInteger resets = new AtomicInteger();
@@ -109,50 +115,33 @@ public final class ProcessorRunner extends SubscriptionTask {
      * The state that is visible to other threads.
      *
      * @param blockedReason why events are not being handled; empty if they are
-     * @param parked the number of parked events across all instances
      * @param resets the value of {@link #resets} before the selections were read
      */
     private record PublishedState(
             SelectionRegistry selections,
             @Nullable SubscriptionRunner runner,
             String blockedReason,
-            int parked,
             int resets,
-            boolean hasCaughtUp,
-            long ticks) {
-        PublishedState afterTick() {
-            return new PublishedState(
-                    selections, runner, blockedReason, parked, resets, hasCaughtUp, ticks + 1);
-        }
+            boolean hasCaughtUp) {
 
         PublishedState withSelections(SelectionRegistry present) {
-            return new PublishedState(
-                    present, runner, blockedReason, parked, resets, hasCaughtUp, ticks);
+            return new PublishedState(present, runner, blockedReason, resets, hasCaughtUp);
         }
 
         PublishedState withRunner(@Nullable SubscriptionRunner current) {
-            return new PublishedState(
-                    selections, current, blockedReason, parked, resets, hasCaughtUp, ticks);
+            return new PublishedState(selections, current, blockedReason, resets, hasCaughtUp);
         }
 
         PublishedState withBlockedReason(String reason) {
-            return new PublishedState(
-                    selections, runner, reason, parked, resets, hasCaughtUp, ticks);
-        }
-
-        PublishedState withParked(int events) {
-            return new PublishedState(
-                    selections, runner, blockedReason, events, resets, hasCaughtUp, ticks);
+            return new PublishedState(selections, runner, reason, resets, hasCaughtUp);
         }
 
         PublishedState withResets(int count) {
-            return new PublishedState(
-                    selections, runner, blockedReason, parked, count, hasCaughtUp, ticks);
+            return new PublishedState(selections, runner, blockedReason, count, hasCaughtUp);
         }
 
         PublishedState withCaughtUp(boolean isCaughtUp) {
-            return new PublishedState(
-                    selections, runner, blockedReason, parked, resets, isCaughtUp, ticks);
+            return new PublishedState(selections, runner, blockedReason, resets, isCaughtUp);
         }
     }
 
@@ -174,7 +163,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         this.reader = new CheckpointReadExecutor(worker.executor.name);
         this.progress =
                 new ProcessorStallDetector(
-                        partitions, worker::successes, () -> view.ticks(), this::latestEnds);
+                        partitions, worker::successes, ticks::get, this::latestEnds);
     }
 
     /**
@@ -201,7 +190,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         try {
             do {
                 tickOrRewind();
-                view = view.afterTick();
+                ticks.incrementAndGet();
             } while (!closing.await(nanosToNextTick(), TimeUnit.NANOSECONDS));
         } catch (RuntimeException | Error e) {
             LOG.log(Level.ERROR, name() + " has stopped because of an error", e);
@@ -281,7 +270,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             if (renewPartitions()) {
                 subscribe();
             }
-            view = view.withParked(stored.parked());
+            parked = stored.parked();
             worker.onTick(partitions, stored, expired);
             failedTicks = 0;
             view = view.withBlockedReason("");
@@ -765,7 +754,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     public double parked() {
-        return view.parked();
+        return parked;
     }
 
     @Override

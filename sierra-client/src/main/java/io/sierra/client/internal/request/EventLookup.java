@@ -115,12 +115,8 @@ public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocal
 
     private boolean scanFindsEvents(ScanTarget log, long number) {
         List<Object> scan = log.scan(Long.toString(number), Long.toString(number));
-        return dispatcher.call(RemoteCall.read(scan, log.scope(), EventLookup::readHasEvents));
-    }
-
-    private static boolean readHasEvents(RespReader in) throws IOException {
-        return in.read().asDictionary().get("events") instanceof RespValue.Array events
-                && !events.elements().isEmpty();
+        Page page = dispatcher.call(RemoteCall.read(scan, log.scope(), EventLookup::readPage));
+        return !page.events().isEmpty();
     }
 
     /**
