@@ -36,37 +36,16 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the status of a {@link LocalNode} from its store, writers and background tasks. */
-final class LocalStoreStatus implements StoreStatus {
-    private final Node node;
-    private final NodeOptions options;
-    private final StoreEngine store;
-    private final List<Bucket> buckets;
-    private final WritePath writePath;
-    private final @Nullable ClusterNode cluster;
-    private final NodeMaintenance maintenance;
-    private final SegmentAges ages;
-    private final long recoveryMillis;
-
-    LocalStoreStatus(
-            Node node,
-            NodeOptions options,
-            StoreEngine store,
-            WritePath writePath,
-            @Nullable ClusterNode cluster,
-            NodeMaintenance maintenance,
-            SegmentAges ages,
-            long recoveryMillis) {
-        this.node = node;
-        this.options = options;
-        this.store = store;
-        this.buckets = store.buckets();
-        this.writePath = writePath;
-        this.cluster = cluster;
-        this.maintenance = maintenance;
-        this.ages = ages;
-        this.recoveryMillis = recoveryMillis;
-    }
-
+record LocalStoreStatus(
+        Node node,
+        NodeOptions options,
+        StoreEngine store,
+        WritePath writePath,
+        @Nullable ClusterNode cluster,
+        NodeMaintenance maintenance,
+        SegmentAges ages,
+        long recoveryMillis)
+        implements StoreStatus {
     @Override
     public Path dataDirectory() {
         return Path.of(store.directory());
@@ -82,13 +61,13 @@ final class LocalStoreStatus implements StoreStatus {
     @Override
     public BackPressureCounts backPressureCounts() {
         BackPressureCounts total = new BackPressureCounts();
-        buckets.forEach(bucket -> total.add(bucket.backPressureCounts()));
+        store.buckets().forEach(bucket -> total.add(bucket.backPressureCounts()));
         return total;
     }
 
     @Override
     public void onSync(LongConsumer listener) {
-        buckets.forEach(bucket -> bucket.setSyncListener(listener));
+        store.buckets().forEach(bucket -> bucket.setSyncListener(listener));
     }
 
     @Override
@@ -151,7 +130,7 @@ final class LocalStoreStatus implements StoreStatus {
 
     @Override
     public boolean hasTooManyTombstones(int partitionId) {
-        return buckets.get(store.partitioning().bucketOf(partitionId)).state()
+        return store.buckets().get(store.partitioning().bucketOf(partitionId)).state()
                         instanceof Bucket.Open(BucketStore open)
                 && open.hasTooManyTombstones();
     }
@@ -217,7 +196,7 @@ final class LocalStoreStatus implements StoreStatus {
         long rebuilds = 0;
         boolean areMergesLate = false;
         String lastError = "";
-        for (Bucket bucket : buckets) {
+        for (Bucket bucket : store.buckets()) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
                 IndexStatus index = open.status().index();
                 pendingSeals += index.pendingSeals();
@@ -238,7 +217,7 @@ final class LocalStoreStatus implements StoreStatus {
         int failed = 0;
         long readBytes = 0;
         long plannedBytes = 0;
-        for (Bucket bucket : buckets) {
+        for (Bucket bucket : store.buckets()) {
             switch (bucket.state()) {
                 case Bucket.Loading _ -> loading++;
                 case Bucket.Failed _ -> failed++;
@@ -261,7 +240,7 @@ final class LocalStoreStatus implements StoreStatus {
     }
 
     private NodeStatus.BucketStatus statusOf(int bucketId) {
-        return switch (buckets.get(bucketId).state()) {
+        return switch (store.buckets().get(bucketId).state()) {
             case Bucket.Open(BucketStore bucket) -> statusOf(bucket.status());
             case Bucket.Loading loading ->
                     notOpen(
@@ -275,7 +254,7 @@ final class LocalStoreStatus implements StoreStatus {
     }
 
     private NodeStatus.BucketStatus notOpen(int bucketId, String state, String reason) {
-        int segments = buckets.get(bucketId).recoveredSegmentCount();
+        int segments = store.buckets().get(bucketId).recoveredSegmentCount();
         return new NodeStatus.BucketStatus(
                 bucketId, state, reason, recoveryOf(bucketId), segments, 0, 0, 0, 0);
     }

@@ -20,32 +20,14 @@ import java.util.stream.IntStream;
  * Builds the immutable {@link MembershipView} through which other threads see the cluster's members
  * and their status. Confined to the {@link ClusterThread}.
  */
-final class MembershipReporter {
-    private final int ownNode;
-    private final Membership membership;
-    private final TopologyAgreement topology;
-    private final HandshakeExchange handshakes;
-    private final PeerAdmissionController admission;
-    private final ClockSkewEstimator clocks;
-    private final ReplicationLagTracker lags;
-
-    MembershipReporter(
-            int ownNode,
-            Membership membership,
-            TopologyAgreement topology,
-            HandshakeExchange handshakes,
-            PeerAdmissionController admission,
-            ClockSkewEstimator clocks,
-            ReplicationLagTracker lags) {
-        this.ownNode = ownNode;
-        this.membership = membership;
-        this.topology = topology;
-        this.handshakes = handshakes;
-        this.admission = admission;
-        this.clocks = clocks;
-        this.lags = lags;
-    }
-
+record MembershipReporter(
+        int ownNode,
+        Membership membership,
+        TopologyAgreement topology,
+        HandshakeExchange handshakes,
+        PeerAdmissionController admission,
+        ClockSkewEstimator clocks,
+        ReplicationLagTracker lags) {
     MembershipView snapshot(Set<Integer> voters, Set<Integer> fullNodes) {
         List<ClusterStatus.Member> members = new ArrayList<>();
         Map<Integer, String> shownZones = new HashMap<>();

@@ -16,27 +16,13 @@ import org.slf4j.LoggerFactory;
  * on the target, it becomes the cluster's size, which determines where partitions are placed. This
  * class saves, applies and announces both steps. Runs on the {@link ClusterThread}.
  */
-final class ResizeCoordinator {
+record ResizeCoordinator(
+        ClusterOptions options,
+        Device device,
+        Membership membership,
+        TargetVotersUpdater targets,
+        HandshakeExchange handshakes) {
     private static final Logger LOG = LoggerFactory.getLogger(ResizeCoordinator.class);
-
-    private final ClusterOptions options;
-    private final Device device;
-    private final Membership membership;
-    private final TargetVotersUpdater targets;
-    private final HandshakeExchange handshakes;
-
-    ResizeCoordinator(
-            ClusterOptions options,
-            Device device,
-            Membership membership,
-            TargetVotersUpdater targets,
-            HandshakeExchange handshakes) {
-        this.options = options;
-        this.device = device;
-        this.membership = membership;
-        this.targets = targets;
-        this.handshakes = handshakes;
-    }
 
     /** Returns the target size: that of the request, or the configured one if there is none. */
     static Wanted wantedAfter(ResizeRequest resize, ClusterOptions options) {

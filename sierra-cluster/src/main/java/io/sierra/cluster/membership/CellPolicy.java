@@ -10,13 +10,7 @@ import java.util.Objects;
  * keeps them as long as its zones permit. A scattered cluster stays scattered until an operator
  * asks for cells. Not thread-safe.
  */
-final class CellPolicy {
-    private final Membership membership;
-
-    CellPolicy(Membership membership) {
-        this.membership = membership;
-    }
-
+record CellPolicy(Membership membership) {
     /** Returns the step that follows {@code current}, with cells if the cluster is to have them. */
     Step applyTo(Step next, Step current) {
         if (CellDivision.obstacleIn(next) != null) {

@@ -12,15 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The write path of a cluster node. It hands each append to the {@link AppendRouter}, which sends
  * it to the partition's leader, on this node or another. Thread-safe.
  */
-final class ClusterWritePath implements WritePath {
-    private final StoreEngine store;
-    private final ClusterComponents components;
-
-    ClusterWritePath(StoreEngine store, ClusterComponents components) {
-        this.store = store;
-        this.components = components;
-    }
-
+record ClusterWritePath(StoreEngine store, ClusterComponents components) implements WritePath {
     @Override
     public @Nullable Failure offer(AppendRequest request) {
         int partitionId = store.partitioning().partitionOf(request.partitionKey());

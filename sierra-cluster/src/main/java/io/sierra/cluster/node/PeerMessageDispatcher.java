@@ -12,15 +12,8 @@ import java.util.function.LongSupplier;
  * byte. Apart from handshakes, messages from nodes that are not admitted to the cluster are
  * dropped. Runs on the threads of the transport.
  */
-final class PeerMessageDispatcher implements PeerTransport.Listener {
-    private final ClusterComponents components;
-    private final LongSupplier nanoClock;
-
-    PeerMessageDispatcher(ClusterComponents components, LongSupplier nanoClock) {
-        this.components = components;
-        this.nanoClock = nanoClock;
-    }
-
+record PeerMessageDispatcher(ClusterComponents components, LongSupplier nanoClock)
+        implements PeerTransport.Listener {
     @Override
     public void onHandshake(int node, long incarnation, byte[] hello) {
         components.manager.onHandshake(node, incarnation, hello);

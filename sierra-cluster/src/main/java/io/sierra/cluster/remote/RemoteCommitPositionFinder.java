@@ -8,13 +8,7 @@ import java.io.IOException;
  * whose bound exceeds its committed end, so a binary search with empty reads finds that end. For
  * example, if a node accepts the bound 12 and rejects 13, its end is 12. Blocks.
  */
-public final class RemoteCommitPositionFinder {
-    private final RemoteReadManager remote;
-
-    public RemoteCommitPositionFinder(RemoteReadManager remote) {
-        this.remote = remote;
-    }
-
+public record RemoteCommitPositionFinder(RemoteReadManager remote) {
     /**
      * Raises the known end to a node's end; returns false if the node cannot serve the known end.
      */

@@ -15,15 +15,7 @@ import java.util.random.RandomGenerator;
  * Assigns missing event ids, so that the leader can deduplicate retries. Missing timestamps are
  * left to the leader, so that they follow the order of its log.
  */
-final class EventIdAssigner {
-    private final InstantSource clock;
-    private final Supplier<RandomGenerator> random;
-
-    EventIdAssigner(InstantSource clock, Supplier<RandomGenerator> random) {
-        this.clock = clock;
-        this.random = random;
-    }
-
+record EventIdAssigner(InstantSource clock, Supplier<RandomGenerator> random) {
     /** Converts a request to a command that the leader can recognize by its event ids. */
     Command.Write stamp(AppendRequest request) {
         long nowMillis = clock.millis();

@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the JGroups stack for discovery, failure detection and connections. It omits flow control
  * and fragmentation, which {@link PeerLink} provides. All times are in milliseconds.
+ *
+ * @param keys null to disable TLS
  */
-final class JGroupsStackBuilder {
+record JGroupsStackBuilder(IpAddress self, @Nullable SSLContext keys) {
     /** Frames longer than this are treated as corrupt. */
     private static final int MAX_FRAME_BYTES = 64 << 20;
 
@@ -34,16 +36,6 @@ final class JGroupsStackBuilder {
      * of a minute saturates the processors of a starting cluster.
      */
     private static final long DISCOVERY_EXPIRY_MILLIS = 2_000;
-
-    private final IpAddress self;
-
-    private final @Nullable SSLContext keys;
-
-    /** Creates a builder for the node at {@code self}; null {@code keys} disables TLS. */
-    JGroupsStackBuilder(IpAddress self, @Nullable SSLContext keys) {
-        this.self = self;
-        this.keys = keys;
-    }
 
     /** Returns the protocols from bottom to top, optionally with multicast discovery. */
     List<Protocol> stack(PeerAddressResolver names, boolean multicast, int nodeCount)

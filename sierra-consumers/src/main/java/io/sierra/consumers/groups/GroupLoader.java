@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Loads the state of a consumer group from its system stream, as of one committed position. {@link
  * IncrementalStateCodec} describes the snapshots and changes that it replays.
  */
-final class GroupLoader {
+record GroupLoader(EventReader reader, StreamId streamId, long watermark, int partitions) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupLoader.class);
 
     static final List<byte[]> NAMES =
@@ -52,21 +52,9 @@ final class GroupLoader {
             HeapBudgetPlan.CURRENT.ceilingBytes(HeapBudgetPlan.Share.CLIENTS)
                     / FailedStream.HEAP_BYTES;
 
-    private final EventReader reader;
-    private final StreamId streamId;
-    private final long watermark;
-    private final int partitions;
-
     /** An event of the stream. The payload is empty if the event is too large. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Entry(long version, byte[] payload, boolean isTooLarge) {}
-
-    GroupLoader(EventReader reader, StreamId streamId, long watermark, int partitions) {
-        this.reader = reader;
-        this.streamId = streamId;
-        this.watermark = watermark;
-        this.partitions = partitions;
-    }
 
     static int maxTextBytes(int partitions) {
         return MAX_TEXT_BYTES + MAX_TEXT_BYTES_PER_PARTITION * partitions;

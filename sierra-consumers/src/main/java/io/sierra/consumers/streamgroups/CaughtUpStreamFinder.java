@@ -13,20 +13,8 @@ import java.util.function.IntPredicate;
  * the threads that serve their consumer groups. A stream whose partition has no new events costs no
  * read.
  */
-final class CaughtUpStreamFinder {
-    private final Node node;
-    private final Map<StreamId, GroupCallBatcher> queues;
-    private final Take take;
-    private final long nowMillis;
-
-    CaughtUpStreamFinder(
-            Node node, Map<StreamId, GroupCallBatcher> queues, Take take, long nowMillis) {
-        this.nowMillis = nowMillis;
-        this.node = node;
-        this.queues = queues;
-        this.take = take;
-    }
-
+record CaughtUpStreamFinder(
+        Node node, Map<StreamId, GroupCallBatcher> queues, Take take, long nowMillis) {
     /** Returns the indexes of the streams that are certainly empty. Blocks. */
     BitSet in(List<StreamId> streams) {
         IntPredicate isLatest = node.cluster() == null ? _ -> true : awaitLatest(streams);

@@ -11,14 +11,8 @@ import org.slf4j.LoggerFactory;
  * order to retry it. The server cannot tell that from a producer that repeats its append, so the
  * retry is lost.
  */
-final class DeduplicatedRequeueWarning implements MonitoringCall {
+record DeduplicatedRequeueWarning(TrackedEntry entry) implements MonitoringCall {
     private static final Logger LOG = LoggerFactory.getLogger(DeduplicatedRequeueWarning.class);
-
-    private final TrackedEntry entry;
-
-    DeduplicatedRequeueWarning(TrackedEntry entry) {
-        this.entry = entry;
-    }
 
     /** Checks while planning, because an XACK in the same batch would remove the entry. */
     @Override

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * Reads and appends to the {@link GroupRequestLog} of one stream's consumer groups, which is the
  * log of their reads and acknowledgements, in the event store. Not thread-safe.
  */
-final class StoredGroupRequestLog implements GroupRequestLog {
+record StoredGroupRequestLog(Node node, GroupStreamView stream, GroupMemoryReservation memory)
+        implements GroupRequestLog {
     static final byte[] REQUESTS = RedisGroupStateStreams.REQUESTS.getBytes(StandardCharsets.UTF_8);
     static final byte[] SNAPSHOT = RedisGroupStateStreams.SNAPSHOT.getBytes(StandardCharsets.UTF_8);
 
@@ -37,16 +38,6 @@ final class StoredGroupRequestLog implements GroupRequestLog {
 
     /** Memory use of an event in a page, excluding its payload. */
     private static final int EVENT_BYTES = 64;
-
-    private final Node node;
-    private final GroupStreamView stream;
-    private final GroupMemoryReservation memory;
-
-    StoredGroupRequestLog(Node node, GroupStreamView stream, GroupMemoryReservation memory) {
-        this.node = node;
-        this.stream = stream;
-        this.memory = memory;
-    }
 
     @Override
     public long endVersion() {

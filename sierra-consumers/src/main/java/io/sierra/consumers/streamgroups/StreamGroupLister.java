@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Lists the {@code XREADGROUP} consumer groups for operators. Idle groups are loaded too, because a
  * group whose consumers are all down is the one that needs attention.
  */
-public final class StreamGroupLister {
+public record StreamGroupLister(Node node, StreamGroupManager groups) {
     private static final Logger LOG = LoggerFactory.getLogger(StreamGroupLister.class);
 
     private static final int MAX_STREAMS = 1000;
@@ -45,16 +45,8 @@ public final class StreamGroupLister {
     private static final StreamNameRange LOGS =
             new StreamNameRange(RedisGroupStateStreams.PREFIX.getBytes(UTF_8), new byte[0]);
 
-    private final Node node;
-    private final StreamGroupManager groups;
-
     /** A consumer group in a listing, with a sample of its parked entries, oldest first. */
     public record Shown(GroupStatus status, List<TrackedEntry> setAside) {}
-
-    public StreamGroupLister(Node node, StreamGroupManager groups) {
-        this.node = node;
-        this.groups = groups;
-    }
 
     /**
      * Returns all groups that are currently readable, sorted by stream and name. Blocks.
