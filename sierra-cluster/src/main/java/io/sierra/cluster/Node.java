@@ -45,7 +45,6 @@ public interface Node extends AutoCloseable {
      */
     @Nullable Failure offer(AppendRequest request);
 
-    /** Returns the reader of committed events. */
     NodeReader reader();
 
     /** Returns the source of notifications for consumers that wait for new events. */

@@ -54,7 +54,6 @@ public final class CommitPublisher {
         }
     }
 
-    /** Announces that a bucket has finished loading. */
     public void publishBucketLoaded(int bucketId) {
         for (CommitListener listener : listeners) {
             listener.onBucketLoaded(bucketId);

@@ -54,7 +54,6 @@ public record ClusterOptions(
         }
     }
 
-    /** Returns the effective replication factor in a cluster of the given size. */
     public int effectiveReplicationFactor(int nodes) {
         return Math.min(
                 nodes, replicationFactor == 0 ? DEFAULT_REPLICATION_FACTOR : replicationFactor);

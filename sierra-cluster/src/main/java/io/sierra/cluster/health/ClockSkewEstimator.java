@@ -41,7 +41,6 @@ public final class ClockSkewEstimator {
         return nanoTime.getAsLong() + origin;
     }
 
-    /** Returns the timestamps of a heartbeat for the given node. */
     public Timestamps timestampsFor(int node) {
         long now = stopwatch(); // the receiver relies on this preceding the wall clock read
         ReceivedHeartbeat last = lastHeartbeats.get(node);

@@ -48,7 +48,6 @@ public final class NodeHealthMonitor {
         this.problemNanos = nowNanos;
     }
 
-    /** Returns the health that this node reports in its heartbeats. */
     public Health ownHealth() {
         return stateOf(ownNode);
     }

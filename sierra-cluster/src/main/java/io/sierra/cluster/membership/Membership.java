@@ -142,7 +142,6 @@ public final class Membership {
         return placement;
     }
 
-    /** Sets the cluster size and recomputes the placement. */
     public void setClusterSize(ClusterSize changed) {
         size = changed;
         if (!topology.exists()) {
@@ -237,13 +236,11 @@ public final class Membership {
         return latest;
     }
 
-    /** Sets the features that are enabled in this node's store. */
     public void setEnabledFeatures(Set<String> changed) {
         knowledge = new Handshake.Knowledge(FormatFeatures.KNOWN, Set.copyOf(changed));
         updateCompatibility();
     }
 
-    /** Returns the features that this node announces. */
     public Handshake.Knowledge announcedFeatures() {
         return knowledge;
     }

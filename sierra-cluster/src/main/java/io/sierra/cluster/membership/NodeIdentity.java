@@ -56,7 +56,6 @@ public record NodeIdentity(
         ClusterStateFile.write(device, PATH, this);
     }
 
-    /** Returns a copy of this identity that belongs to the given cluster. */
     public NodeIdentity withCluster(UUID cluster, boolean founding) {
         return new NodeIdentity(nodeIndex, incarnation, cluster, founding);
     }

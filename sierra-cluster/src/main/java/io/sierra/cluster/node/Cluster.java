@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 /** A cluster as one of its nodes sees it, and the operations that involve other nodes. */
 public interface Cluster {
 
-    /** Returns the index of this node in the cluster. */
     int nodeIndex();
 
     ClusterStatus status();
@@ -62,7 +61,6 @@ public interface Cluster {
      */
     void onVisibilityRequest(IntConsumer listener);
 
-    /** Returns the tracker of all nodes' user lists. */
     UserListTracker userListTracker();
 
     /** Returns null unless this node is copying another node's files. */

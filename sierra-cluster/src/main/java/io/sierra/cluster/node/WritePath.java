@@ -14,7 +14,6 @@ public interface WritePath extends AutoCloseable {
     /** See {@link io.sierra.cluster.Node#offer}. */
     @Nullable Failure offer(AppendRequest request);
 
-    /** Returns the number of appends queued for a bucket's thread. */
     int queuedAppendCount(int bucketId);
 
     /** Returns the service whose deadlines the writer threads fire. */

@@ -276,13 +276,11 @@ final class RemoteReadClient implements AutoCloseable {
         return new InterruptedIOException("interrupted while reading from another node");
     }
 
-    /** Sends one request to one node. */
     ReadResponse ask(int node, ReadRequest request) throws IOException {
         return ask(
                 node, out -> request.write(out, ReadResponse.SMALL_BYTES), RESPONSE_TIMEOUT_NANOS);
     }
 
-    /** Sends one request to one node. */
     ReadResponse ask(int node, ControlRequest request) throws IOException {
         return ask(node, request::write, RESPONSE_TIMEOUT_NANOS);
     }

@@ -188,7 +188,6 @@ public final class RemoteReadManager implements AutoCloseable {
         return watched;
     }
 
-    /** Records the partitions that another node watches. */
     public void onPeerWatchedPartitions(int node, BitSet partitionIds) {
         metadata.onWatched(node, partitionIds);
     }

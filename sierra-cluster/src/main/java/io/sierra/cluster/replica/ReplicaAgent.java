@@ -137,7 +137,6 @@ public final class ReplicaAgent implements Runnable {
         return new Failure.MailboxFull(bucket.bucketId());
     }
 
-    /** Returns the number of queued appends. */
     public int queuedAppendCount() {
         return mailbox.size();
     }
@@ -234,7 +233,6 @@ public final class ReplicaAgent implements Runnable {
         }
     }
 
-    /** Handles a node that appears to be down. */
     public void onNodeDown(int node) {
         mailbox.execute(() -> {
             while (!history.isEmpty()) { // or the node would seem to be heard again
@@ -433,7 +431,6 @@ public final class ReplicaAgent implements Runnable {
         return isLeading;
     }
 
-    /** Fails all pending requests at shutdown. */
     void failAllPending() {
         mailbox.drain(request -> reject(request, new Failure.ShuttingDown()), MAILBOX_CAPACITY);
         forEachReplica(LocalReplica::onStoppedLeading);

@@ -87,7 +87,6 @@ public final class ReplicaManager {
         agents.forEach(agent -> agent.pause(pause));
     }
 
-    /** Returns the number of appends queued for a bucket's thread. */
     public int queuedAppendCount(int bucketId) {
         return agentsByBucket.get(bucketId).queuedAppendCount();
     }
@@ -118,7 +117,6 @@ public final class ReplicaManager {
         agents.forEach(agent -> agent.beginIncarnation(member));
     }
 
-    /** Handles a node that appears to be down. */
     public void onNodeDown(int node) {
         agents.forEach(agent -> agent.onNodeDown(node));
     }

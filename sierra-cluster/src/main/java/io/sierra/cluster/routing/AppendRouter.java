@@ -245,7 +245,6 @@ public final class AppendRouter implements AutoCloseable {
         sendAttempts(queue);
     }
 
-    /** Handles a node that appears to be down. */
     public void onNodeDown(int node) {
         queues.forEach(queue -> queue.onGone(node));
         needTicks();

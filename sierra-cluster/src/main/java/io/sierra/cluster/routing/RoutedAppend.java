@@ -28,7 +28,6 @@ public abstract class RoutedAppend extends AppendRequest {
         return request instanceof RoutedAppend routed && routed.series.hasEndedBefore(routed.step);
     }
 
-    /** Returns the number of this append's series. */
     public final long seriesId() {
         return series.seriesId();
     }

@@ -72,7 +72,6 @@ final class RejectionApplier {
         this.room = (long) capacity - before.failedStreamCount();
     }
 
-    /** Returns the new state. */
     ConsumerGroup apply(List<RejectedEvent> events, Sender sender) {
         events.stream()
                 .sorted(Comparator.comparingLong(each -> each.request().sequence()))

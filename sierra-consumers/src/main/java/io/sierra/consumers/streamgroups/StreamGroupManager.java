@@ -231,7 +231,6 @@ public final class StreamGroupManager implements AutoCloseable {
         }
     }
 
-    /** Returns the limit on the memory of a listing of groups. */
     long maxListingBytes() {
         return 4 * memory.partBytes();
     }

@@ -21,7 +21,6 @@ import java.util.List;
 public final class EventFilterFactory {
     private EventFilterFactory() {}
 
-    /** Returns the filter for a subscription's NAMES and STREAMPREFIX options. */
     public static EventFilter of(SubscriptionOptions options) {
         return of(options.names(), options.streamPrefix());
     }

@@ -26,7 +26,6 @@ final class StreamLookupKey {
         return new StreamLookupKey(new byte[0], 0);
     }
 
-    /** Sets this lookup key to the stream id of an event. */
     StreamLookupKey set(EventView event) {
         lengthBytes = event.streamIdLengthBytes();
         if (utf8.length < lengthBytes) {

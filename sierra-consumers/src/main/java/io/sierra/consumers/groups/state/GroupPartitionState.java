@@ -52,7 +52,6 @@ public record GroupPartitionState(long next, @Nullable UUID owner, PartitionFail
         return withFailures(failures.withFailedStreams(failed));
     }
 
-    /** Changes the failed streams of one state. */
     public GroupPartitionState mapFailedStreams(
             State state, Function<FailedStream, @Nullable FailedStream> change) {
         SortedSet<FailedStream> streams = failedStreams().inState(state);

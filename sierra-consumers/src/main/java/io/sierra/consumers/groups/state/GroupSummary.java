@@ -5,7 +5,6 @@ package io.sierra.consumers.groups.state;
  * acknowledged, including those that its filter excludes.
  */
 public record GroupSummary(String name, ConsumerGroup group, long lag) {
-    /** Returns the number of a member's partitions. */
     public int partitionCountOf(MemberState member) {
         return group.partitionsOf(member.id()).size();
     }
