@@ -1,5 +1,6 @@
 package io.sierra.cluster.consistency;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.replica.ReplicaManager;
@@ -38,7 +39,7 @@ public final class ReadIndexClient implements ReadBarriers {
     private final int ownNode;
     private final PartitionMetadataCache known;
     private final ReplicaStateTable table;
-    private final Peers peers;
+    private final LeaderConnectivity peers;
     private final CommitVisibilityWaiter visibility;
     private final long timeoutNanos;
     private final LongSupplier nanoClock;
@@ -51,24 +52,14 @@ public final class ReadIndexClient implements ReadBarriers {
     /** By partition id. */
     private final TermReportQuorum[] quorums;
 
-    /** This node's view of the other nodes, and its means to reach them. Thread-safe. */
-    public interface Peers extends PeerMessageSender {
-        /** Returns the nodes with replicas that this node hears, which may include itself. */
-        List<Integer> reachableNodes();
-
-        boolean isMajorityReachable();
-
-        /** Returns true if this node has heard no majority for too long. */
-        boolean isIsolated();
-    }
-
     /** Creates a client; a random {@code nonce} keeps stale responses from matching. */
     public ReadIndexClient(
             int ownNode,
             PartitionMetadataCache known,
             ReplicaStateTable table,
             ReplicaManager replicas,
-            Peers peers,
+            PeerMessageSender sender,
+            LeaderConnectivity peers,
             CommitVisibilityWaiter visibility,
             Duration timeout,
             LongSupplier nanoClock,
@@ -82,13 +73,14 @@ public final class ReadIndexClient implements ReadBarriers {
         this.nanoClock = nanoClock;
         this.numbers = new RequestNumbers(nonce);
         this.pending = new PendingReadBarriers(known.partitionCount(), numbers);
-        this.reports = new TermReportExchange(table, peers, numbers, nanoClock, this::onReport);
-        this.rounds = new LeaderRoundExchange(known.partitionCount(), replicas, peers, numbers);
+        this.reports = new TermReportExchange(table, sender, numbers, nanoClock, this::onReport);
+        this.rounds = new LeaderRoundExchange(known.partitionCount(), replicas, sender, numbers);
         this.wholeStore =
                 new StoreReadBarriers(
                         ownNode,
                         known.partitionCount(),
                         table,
+                        sender,
                         peers,
                         visibility::whenReadable,
                         numbers,

@@ -1,8 +1,10 @@
 package io.sierra.cluster.consistency;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.reply.Failure;
 import java.util.ArrayList;
@@ -38,7 +40,8 @@ final class StoreReadBarriers {
     private final int ownNode;
     private final int partitionCount;
     private final ReplicaStateTable table;
-    private final ReadIndexClient.Peers peers;
+    private final PeerMessageSender sender;
+    private final LeaderConnectivity peers;
     private final ConfirmedLeaders.Readers readers;
     private final RequestNumbers numbers;
     private final LongSupplier nanoClock;
@@ -87,13 +90,15 @@ final class StoreReadBarriers {
             int ownNode,
             int partitionCount,
             ReplicaStateTable table,
-            ReadIndexClient.Peers peers,
+            PeerMessageSender sender,
+            LeaderConnectivity peers,
             ConfirmedLeaders.Readers readers,
             RequestNumbers numbers,
             LongSupplier nanoClock) {
         this.ownNode = ownNode;
         this.partitionCount = partitionCount;
         this.table = table;
+        this.sender = sender;
         this.peers = peers;
         this.readers = readers;
         this.numbers = numbers;
@@ -135,7 +140,7 @@ final class StoreReadBarriers {
     }
 
     private void send(int node, byte[] message) {
-        var _ = peers.send(node, message);
+        var _ = sender.send(node, message);
     }
 
     private byte[] requestOf(long number, @Nullable NodeReport last) {

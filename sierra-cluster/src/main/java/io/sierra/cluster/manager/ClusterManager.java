@@ -199,13 +199,40 @@ public final class ClusterManager {
         this.topology = new TopologyAgreement(membership, device, zone, features::enable);
 
         // Tracking of partitions and peers
-        this.partitions = newPartitionScanner();
+        this.partitions =
+                new PartitionStateScanner(
+                        options.nodeIndex(),
+                        partitioning.partitionCount(),
+                        table,
+                        known,
+                        monitors.lags(),
+                        startedAtNanos);
         this.handshakes = newHandshakes(layout, membership, topology);
-        this.processes = newPeerProcesses(membership);
-        this.admission = newAdmission(membership, processes);
+        this.processes =
+                new PeerProcessRegistry(
+                        membership,
+                        components.quorums::votesOf,
+                        monitors.heartbeats(),
+                        runtime.nanoClock());
+        this.admission =
+                new PeerAdmissionController(
+                        membership,
+                        processes,
+                        components.quorums,
+                        replicas,
+                        /* isRecovered= */ ClusterSize.isStored(device),
+                        this::onAdmissionChanged);
 
         // Status and administration
-        this.reporter = newReporter(membership, topology, handshakes, admission);
+        this.reporter =
+                new MembershipReporter(
+                        options.nodeIndex(),
+                        membership,
+                        topology,
+                        handshakes,
+                        admission,
+                        monitors.clocks(),
+                        monitors.lags());
         this.admin = newAdmin(membership, topology, protocols);
         this.resizes = new ResizeCoordinator(options, device, membership, targets, handshakes);
         this.restore =
@@ -241,19 +268,10 @@ public final class ClusterManager {
                 membership,
                 store,
                 device,
-                new FeaturePeers(),
+                monitors.heartbeats()::isReachable,
+                this::announceFeatures,
                 options.patience().dividedBy(2),
                 runtime.nanoClock());
-    }
-
-    private PartitionStateScanner newPartitionScanner() {
-        return new PartitionStateScanner(
-                options.nodeIndex(),
-                partitioning.partitionCount(),
-                table,
-                known,
-                monitors.lags(),
-                startedAtNanos);
     }
 
     private HandshakeExchange newHandshakes(
@@ -270,40 +288,6 @@ public final class ClusterManager {
                 replicas,
                 transport,
                 runtime.clock().millis());
-    }
-
-    private PeerProcessRegistry newPeerProcesses(Membership membership) {
-        return new PeerProcessRegistry(
-                membership,
-                components.quorums::votesOf,
-                monitors.heartbeats(),
-                runtime.nanoClock());
-    }
-
-    private PeerAdmissionController newAdmission(
-            Membership membership, PeerProcessRegistry processes) throws IOException {
-        return new PeerAdmissionController(
-                membership,
-                processes,
-                components.quorums,
-                replicas,
-                /* isRecovered= */ ClusterSize.isStored(device),
-                this::onAdmissionChanged);
-    }
-
-    private MembershipReporter newReporter(
-            Membership membership,
-            TopologyAgreement topology,
-            HandshakeExchange handshakes,
-            PeerAdmissionController admission) {
-        return new MembershipReporter(
-                options.nodeIndex(),
-                membership,
-                topology,
-                handshakes,
-                admission,
-                monitors.clocks(),
-                monitors.lags());
     }
 
     private ClusterAdmin newAdmin(
@@ -457,7 +441,7 @@ public final class ClusterManager {
     /** Schedules a metadata broadcast if a node without a replica is waiting for a change. */
     public void broadcastIfUrgent() {
         if (!isBroadcastDue.get()
-                && remote.isBroadcastUrgent()
+                && remote.broadcaster().isUrgent()
                 && isBroadcastDue.compareAndSet(false, true)
                 && !thread.schedule(this::broadcastUrgent, BROADCAST_DELAY_MILLIS)) {
             LOG.debug("skipping a metadata broadcast: this node is shutting down");
@@ -528,11 +512,11 @@ public final class ClusterManager {
                     || (ticks % TICKS_PER_RECONCILE == 0 && ticks < metadataUntil)) {
                 metadataDueNanos =
                         now + TimeUnit.MILLISECONDS.toNanos(TICKS_PER_METADATA * TICK_MILLIS);
-                remote.broadcastAll();
+                remote.broadcaster().broadcastAll();
             } else if (hasSentHeartbeats) {
-                remote.broadcastChanges();
+                remote.broadcaster().broadcastChanges();
             } else {
-                remote.broadcastUrgent();
+                remote.broadcaster().broadcastUrgent();
             }
         } finally {
             PerThreadMessageBatch.end();
@@ -582,7 +566,7 @@ public final class ClusterManager {
 
     private void broadcastUrgent() {
         isBroadcastDue.set(false);
-        remote.broadcastUrgent();
+        remote.broadcaster().broadcastUrgent();
     }
 
     // ---- Membership
@@ -646,17 +630,9 @@ public final class ClusterManager {
         }
     }
 
-    private final class FeaturePeers implements StorageFeatureActivator.Peers {
-        @Override
-        public boolean isReachable(int node) {
-            return monitors.heartbeats().isReachable(node);
-        }
-
-        @Override
-        public void announceFeatures() {
-            admission.admitAll();
-            handshakes.announce();
-        }
+    private void announceFeatures() {
+        admission.admitAll();
+        handshakes.announce();
     }
 
     private void updateAdmission() {

@@ -3,7 +3,6 @@ package io.sierra.cluster.manager;
 import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.membership.NodeHealthReport;
 import io.sierra.cluster.partition.Member;
-import java.util.List;
 
 /**
  * What this node knows about another connected server process, from the last handshake in which
@@ -28,9 +27,5 @@ record PeerProcess(
 
     boolean isFenced() {
         return !report.fence().isEmpty();
-    }
-
-    List<NodeHealthReport.Claim> claims() {
-        return report.claims();
     }
 }

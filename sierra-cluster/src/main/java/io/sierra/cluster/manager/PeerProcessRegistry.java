@@ -191,7 +191,7 @@ public final class PeerProcessRegistry {
         int total = votes.applyAsInt(disk);
         for (PeerProcess member : members().toList()) {
             total +=
-                    member.claims().stream()
+                    member.report().claims().stream()
                             .filter(it ->
                                     it.node() == disk.node() && it.disk() == disk.incarnation())
                             .mapToInt(Claim::votes)
@@ -215,7 +215,7 @@ public final class PeerProcessRegistry {
 
     private Stream<Claim> claimsOn(PeerProcess process) {
         return members()
-                .flatMap(member -> member.claims().stream())
+                .flatMap(member -> member.report().claims().stream())
                 .filter(claim -> claim.refersTo(process.node(), process.hello()));
     }
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +43,8 @@ public final class StorageFeatureActivator {
     private final Membership membership;
     private final StoreEngine store;
     private final Device device;
-    private final Peers peers;
+    private final IntPredicate isReachable;
+    private final Runnable announce;
     private final long timeoutNanos;
     private final LongSupplier nanoClock;
 
@@ -54,30 +56,24 @@ public final class StorageFeatureActivator {
 
     private final Set<String> loggedFailures = new HashSet<>();
 
-    /** Access to the other nodes of the cluster. */
-    public interface Peers {
-        /** Returns true if a message from the node arrived recently. */
-        boolean isReachable(int node);
-
-        /**
-         * Announces the changed {@link Membership#announcedFeatures} and rejects incompatible
-         * nodes.
-         */
-        void announceFeatures();
-    }
-
-    /** Creates an activator for which an append waits at most {@code timeout}. */
+    /**
+     * Creates an activator for which an append waits at most {@code timeout}.
+     *
+     * @param announce announces the changed features, and rejects incompatible nodes
+     */
     public StorageFeatureActivator(
             Membership membership,
             StoreEngine store,
             Device device,
-            Peers peers,
+            IntPredicate isReachable,
+            Runnable announce,
             Duration timeout,
             LongSupplier nanoClock) {
         this.membership = membership;
         this.store = store;
         this.device = device;
-        this.peers = peers;
+        this.isReachable = isReachable;
+        this.announce = announce;
         this.timeoutNanos = timeout.toNanos();
         this.nanoClock = nanoClock;
         DiskSpaceReserveFile.keep(device);
@@ -115,7 +111,7 @@ public final class StorageFeatureActivator {
             store.addFeature(feature);
         }
         membership.setEnabledFeatures(store.features());
-        peers.announceFeatures();
+        announce.run();
     }
 
     /** Enables the features that any node uses, and releases waiting appends. Call regularly. */
@@ -159,7 +155,7 @@ public final class StorageFeatureActivator {
     private boolean isOnAllResponsiveNodes(String feature) {
         return isAnnounced(feature)
                 && membership.knownNodes().stream()
-                        .filter(node -> membership.isMember(node) && peers.isReachable(node))
+                        .filter(node -> membership.isMember(node) && isReachable.test(node))
                         .allMatch(node -> isAnnouncedBy(node, feature));
     }
 

@@ -4,6 +4,7 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.clone.CloneContext;
 import io.sierra.cluster.clone.CloneService;
 import io.sierra.cluster.clone.LiveCloneClusterView;
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.consistency.CommitVisibilityWaiter;
@@ -117,7 +118,12 @@ final class ClusterComponents {
             NodeRuntime runtime)
             throws IOException {
         this.runtime = runtime;
-        ClockSkewEstimator clocks = newClockSkewEstimator(deadlineOptions.clock());
+        ClockSkewEstimator clocks =
+                new ClockSkewEstimator(
+                        ElectionTerms.MAX_NODES,
+                        deadlineOptions.clock(),
+                        runtime.nanoClock(),
+                        runtime.randomLong());
         this.options = shared.options();
         this.store = store;
         this.partitioning = store.partitioning();
@@ -137,27 +143,71 @@ final class ClusterComponents {
         // Clones, replication and appends
         shared.table().setMinimumVotersSource(this::minimumVoters);
         this.cloning = newCloneService(device, shared, cloneOptions);
-        this.visibility = newVisibilityWaiter();
-        this.replicas = newReplicas(shared, node.writerThreads(), deadlineOptions.clock());
+        this.visibility =
+                new CommitVisibilityWaiter(
+                        partitioning,
+                        remote.reader(),
+                        this::onReportedEnd,
+                        options.patience(),
+                        runtime.nanoClock());
+        this.replicas =
+                new ReplicaManager(
+                        partitioning,
+                        store.buckets(),
+                        node.writerThreads(),
+                        replicaContext(shared, node.writerThreads(), deadlineOptions.clock()),
+                        runtime.nanoClock());
         this.router = newRouter(replicas, visibility);
-
-        // Consistent reads, and the erasure reports that need them
-        this.readIndex = newReadIndexClient(shared.table(), replicas, visibility);
-        this.snapshots = newCutCoordinator(replicas, readIndex);
-        this.erasures = newErasureReporter(readIndex, cloning);
-        this.broadcast = new VisibilityBroadcast(remote, control, visibility);
 
         // Failure detection
         this.monitors =
                 new PeerHealthMonitors(
                         options, remote, replicas, transport, clocks, this::nodes, runtime);
-        this.quorums = newQuorumTracker(shared.table(), monitors);
+
+        // Consistent reads, and the erasure reports that need them
+        this.readIndex =
+                newReadIndexClient(shared.table(), replicas, visibility, monitors.connectivity());
+        this.snapshots =
+                new CutCoordinator(
+                        options.nodeIndex(),
+                        partitioning.partitionCount(),
+                        replicas::pauseWrites,
+                        transport::send,
+                        () -> nodes().liveNodes(),
+                        readIndex::requestReadIndex);
+        this.erasures =
+                new ClusterErasureReporter(
+                        store,
+                        remote,
+                        control,
+                        readIndex::requestReadIndex,
+                        this::stallOf,
+                        cloning::mayHoldDonorFiles);
+        this.broadcast = new VisibilityBroadcast(remote, control, visibility);
+
+        // Quorums and availability
+        this.quorums =
+                new QuorumTracker(
+                        partitioning.partitionCount(),
+                        shared.table(),
+                        known,
+                        monitors.connectivity()::isLeaderReachable,
+                        runtime.nanoTime());
         this.availability = newAvailability(monitors, readIndex, quorums);
 
         // Membership, and the services that depend on it
         this.manager = newManager(shared, device, zone);
-        this.recovery = newPartitionRecovery(manager, replicas);
-        this.healing = newHealingService();
+        this.recovery =
+                new QuorumLossRecovery(
+                        options.nodeIndex(),
+                        partitioning.partitionCount(),
+                        manager,
+                        replicas,
+                        remote,
+                        transport::send);
+        this.healing =
+                new HealingService(
+                        store, new HealingPeers(), transport::send, recoveryBytesPerSecond());
         shared.table().setLeaderChangeListener(this::onLeaderChanged);
         this.deadlines = newDeadlineService(device, deadlineOptions, monitors);
 
@@ -195,11 +245,6 @@ final class ClusterComponents {
 
     // ---- Construction of the components
 
-    private ClockSkewEstimator newClockSkewEstimator(InstantSource clock) {
-        return new ClockSkewEstimator(
-                ElectionTerms.MAX_NODES, clock, runtime.nanoClock(), runtime.randomLong());
-    }
-
     private CloneService newCloneService(
             Device device, SharedComponents shared, CloneOptions cloneOptions) throws IOException {
         return new CloneService(
@@ -214,25 +259,6 @@ final class ClusterComponents {
                         () -> TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime()),
                         runtime::randomLong),
                 /* isMember= */ shared.identity().clusterId() != null);
-    }
-
-    private CommitVisibilityWaiter newVisibilityWaiter() {
-        return new CommitVisibilityWaiter(
-                partitioning,
-                remote.reader(),
-                this::onReportedEnd,
-                options.patience(),
-                runtime.nanoClock());
-    }
-
-    private ReplicaManager newReplicas(
-            SharedComponents shared, int writerThreads, InstantSource clock) {
-        return new ReplicaManager(
-                partitioning,
-                store.buckets(),
-                writerThreads,
-                replicaContext(shared, writerThreads, clock),
-                runtime.nanoClock());
     }
 
     private ReplicaContext replicaContext(
@@ -270,47 +296,21 @@ final class ClusterComponents {
     }
 
     private ReadIndexClient newReadIndexClient(
-            ReplicaStateTable table, ReplicaManager replicas, CommitVisibilityWaiter visibility) {
+            ReplicaStateTable table,
+            ReplicaManager replicas,
+            CommitVisibilityWaiter visibility,
+            LeaderConnectivity connectivity) {
         return new ReadIndexClient(
                 options.nodeIndex(),
                 known,
                 table,
                 replicas,
-                new ReadIndexPeers(),
+                transport::send,
+                connectivity,
                 visibility,
                 options.patience(),
                 runtime.nanoClock(),
                 runtime.randomLong());
-    }
-
-    private CutCoordinator newCutCoordinator(ReplicaManager replicas, ReadIndexClient readIndex) {
-        return new CutCoordinator(
-                options.nodeIndex(),
-                partitioning.partitionCount(),
-                replicas::pauseWrites,
-                transport::send,
-                this::nodesThatAreUp,
-                readIndex::requestReadIndex);
-    }
-
-    private ClusterErasureReporter newErasureReporter(
-            ReadIndexClient readIndex, CloneService cloning) {
-        return new ClusterErasureReporter(
-                store,
-                remote,
-                control,
-                readIndex::requestReadIndex,
-                this::stallOf,
-                cloning::mayHoldDonorFiles);
-    }
-
-    private QuorumTracker newQuorumTracker(ReplicaStateTable table, PeerHealthMonitors monitors) {
-        return new QuorumTracker(
-                partitioning.partitionCount(),
-                table,
-                known,
-                monitors.connectivity()::isLeaderReachable,
-                runtime.nanoTime());
     }
 
     private NodeAvailabilityMonitor newAvailability(
@@ -365,24 +365,8 @@ final class ClusterComponents {
                 runtime);
     }
 
-    private QuorumLossRecovery newPartitionRecovery(
-            ClusterManager manager, ReplicaManager replicas) {
-        return new QuorumLossRecovery(
-                options.nodeIndex(),
-                partitioning.partitionCount(),
-                manager,
-                replicas,
-                remote,
-                transport::send);
-    }
-
     private ReplicaLogGapReport inventory() {
         return healing.logGapReport();
-    }
-
-    private HealingService newHealingService() {
-        return new HealingService(
-                store, new HealingPeers(), transport::send, recoveryBytesPerSecond());
     }
 
     private DeadlineService newDeadlineService(
@@ -408,10 +392,6 @@ final class ClusterComponents {
 
     private MembershipView nodes() {
         return manager.membershipView();
-    }
-
-    private List<Integer> nodesThatAreUp() {
-        return manager.membershipView().liveNodes();
     }
 
     private void onLostData(long incarnation) {
@@ -490,28 +470,6 @@ final class ClusterComponents {
                 .filter(reason -> !reason.isEmpty())
                 .findFirst()
                 .orElse("");
-    }
-
-    private final class ReadIndexPeers implements ReadIndexClient.Peers {
-        @Override
-        public boolean send(int node, byte[] message) {
-            return transport.send(node, message);
-        }
-
-        @Override
-        public List<Integer> reachableNodes() {
-            return monitors.connectivity().reachableNodes();
-        }
-
-        @Override
-        public boolean isMajorityReachable() {
-            return monitors.connectivity().isMajorityReachable();
-        }
-
-        @Override
-        public boolean isIsolated() {
-            return monitors.connectivity().isIsolated();
-        }
     }
 
     private final class HealingPeers implements HealingService.Peers {

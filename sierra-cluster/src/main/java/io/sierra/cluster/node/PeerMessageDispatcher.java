@@ -67,7 +67,7 @@ record PeerMessageDispatcher(ClusterComponents components, LongSupplier nanoCloc
 
     private void onHeartbeat(int node, Heartbeat heartbeat) {
         components.monitors.onHeartbeat(node, heartbeat);
-        components.remote.onPeerWatchedPartitions(node, heartbeat.watched());
+        components.remote.broadcaster().onWatched(node, heartbeat.watched());
         components.manager.broadcastIfUrgent();
     }
 

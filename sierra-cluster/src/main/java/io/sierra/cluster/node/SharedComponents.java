@@ -40,7 +40,7 @@ public record SharedComponents(
         DirectoryRole.clearLeftClusterMarker(device);
         store.addFeature(FormatFeatures.REPLICAS);
 
-        PeerTransport transport = JGroupsTransport.of(options);
+        PeerTransport transport = new JGroupsTransport(options);
         ReplicaStateTable table = new ReplicaStateTable(store.partitioning().partitionCount());
         RemoteReadManager remote =
                 new RemoteReadManager(

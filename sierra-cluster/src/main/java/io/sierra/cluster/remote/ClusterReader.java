@@ -44,6 +44,7 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -283,11 +284,6 @@ final class ClusterReader implements NodeReader {
 
     // ---- Scans
 
-    /** Extracts an event's scan position: its stream version or partition sequence. */
-    private interface PositionExtractor {
-        long positionOf(EventPage event);
-    }
-
     @Override
     public long scanStream(
             StreamId streamId,
@@ -450,7 +446,7 @@ final class ClusterReader implements NodeReader {
             ScanSkipPolicy skips,
             EventVisitor visitor,
             ScanRequestFactory rest,
-            PositionExtractor position,
+            ToLongFunction<EventPage> position,
             Duration wait)
             throws IOException {
         ScanSkipBudget budget = skips.budget();
@@ -463,10 +459,10 @@ final class ClusterReader implements NodeReader {
                 EventPage page = new EventPage(answer.events(), answer.reservation());
                 while (page.next()) {
                     if (left == 0) {
-                        return position.positionOf(page);
+                        return position.applyAsLong(page);
                     }
                     if (!page.isSkipped()) {
-                        afterLastEvent = position.positionOf(page) + step;
+                        afterLastEvent = position.applyAsLong(page) + step;
                         left = visitor.onEvent(page) ? left - 1 : 0;
                     } else if (!skips.listener()
                             .onSkipped(page.partitionSequence(), page.skippedEnd())) {

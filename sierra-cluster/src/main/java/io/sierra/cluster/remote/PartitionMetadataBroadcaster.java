@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * {@linkplain WatchedPartitions watch} its partition. Other ends accompany the next heartbeat, so
  * that appends cause no messages to the nodes that have not asked for them.
  */
-final class PartitionMetadataBroadcaster {
+public final class PartitionMetadataBroadcaster {
     private static final int EXPECTED_BYTES = 1 << 10;
 
     private final int ownNode;
@@ -99,14 +99,14 @@ final class PartitionMetadataBroadcaster {
     }
 
     /** Records the partitions that a node has listed in its heartbeat. */
-    void onWatched(int node, BitSet partitionIds) {
+    public void onWatched(int node, BitSet partitionIds) {
         if (!partitionIds.equals(watchedByNode.put(node, partitionIds))) {
             hasOtherRecipients.set(true);
         }
     }
 
     /** Returns true if {@link #broadcastUrgent} may have something to send. */
-    boolean isUrgent() {
+    public boolean isUrgent() {
         if (leadsAny && (hasOtherRecipients.get() || known.version() != knownVersion)) {
             return true;
         }
@@ -120,20 +120,20 @@ final class PartitionMetadataBroadcaster {
     }
 
     /** Sends all metadata, to recover from message loss. */
-    void broadcastAll() {
+    public void broadcastAll() {
         others.values().forEach(recipient -> recipient.sentNumber = 0);
         broadcastChanges();
     }
 
     /** Sends everything that has changed. */
-    void broadcastChanges() {
+    public void broadcastChanges() {
         var _ = selectPartitions();
         var _ = update(partitions);
         others.forEach(this::sendChanges);
     }
 
     /** Sends new leaders and configurations, and the new ends of watched partitions. */
-    void broadcastUrgent() {
+    public void broadcastUrgent() {
         boolean isReconfigured = update(selectPartitions() ? partitions : watchedPartitions);
         others.forEach(isReconfigured ? this::sendChanges : this::sendWatchedChanges);
     }

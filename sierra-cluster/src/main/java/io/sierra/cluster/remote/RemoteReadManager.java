@@ -10,7 +10,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.time.Duration;
-import java.util.BitSet;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -124,6 +123,10 @@ public final class RemoteReadManager implements AutoCloseable {
         return others;
     }
 
+    public PartitionMetadataBroadcaster broadcaster() {
+        return metadata;
+    }
+
     public PartitionMetadataCache metadataCache() {
         return known;
     }
@@ -186,30 +189,6 @@ public final class RemoteReadManager implements AutoCloseable {
     /** Returns the partitions that consumers on this node watch. */
     public WatchedPartitions watchedPartitions() {
         return watched;
-    }
-
-    public void onPeerWatchedPartitions(int node, BitSet partitionIds) {
-        metadata.onWatched(node, partitionIds);
-    }
-
-    /** Broadcasts all metadata to nodes without a replica. Not thread-safe. */
-    public void broadcastAll() {
-        metadata.broadcastAll();
-    }
-
-    /** Broadcasts all changes. Not thread-safe. */
-    public void broadcastChanges() {
-        metadata.broadcastChanges();
-    }
-
-    /** Broadcasts the changes that must not wait for the next heartbeat. Not thread-safe. */
-    public void broadcastUrgent() {
-        metadata.broadcastUrgent();
-    }
-
-    /** Returns true if {@link #broadcastUrgent} should run soon. */
-    public boolean isBroadcastUrgent() {
-        return metadata.isUrgent();
     }
 
     /** Stops all outgoing and incoming remote reads. */

@@ -36,13 +36,9 @@ public final class JGroupsTransport implements PeerTransport {
 
     private record Started(PeerAddressResolver names, JChannel channel, PeerLinkRegistry peers) {}
 
-    private JGroupsTransport(ClusterOptions options) {
-        this.options = options;
-    }
-
     /** Creates a transport; nothing is opened before {@link #start}. */
-    public static JGroupsTransport of(ClusterOptions options) {
-        return new JGroupsTransport(options);
+    public JGroupsTransport(ClusterOptions options) {
+        this.options = options;
     }
 
     /** Starts listening and discovery; throws if the port or the cluster key is unusable. */

@@ -1,5 +1,6 @@
 package io.sierra.cluster.consistency;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.remote.RemoteReadManager;
@@ -11,7 +12,6 @@ import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.read.EventReader;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
@@ -54,27 +54,8 @@ public final class SimulatedReadPath {
                         remote.metadataCache(),
                         table,
                         replicas,
-                        new ReadIndexClient.Peers() {
-                            @Override
-                            public boolean send(int node, byte[] message) {
-                                return sender.send(node, message);
-                            }
-
-                            @Override
-                            public List<Integer> reachableNodes() {
-                                return List.of();
-                            }
-
-                            @Override
-                            public boolean isMajorityReachable() {
-                                return true;
-                            }
-
-                            @Override
-                            public boolean isIsolated() {
-                                return false;
-                            }
-                        },
+                        sender,
+                        LeaderConnectivity.ALONE,
                         visibility,
                         TIMEOUT,
                         nanoClock,
@@ -123,7 +104,7 @@ public final class SimulatedReadPath {
     public void onTick(long nowNanos) {
         visibility.onTick(nowNanos);
         readIndex.onTick(nowNanos);
-        remote.broadcastAll();
+        remote.broadcaster().broadcastAll();
     }
 
     public void close() {

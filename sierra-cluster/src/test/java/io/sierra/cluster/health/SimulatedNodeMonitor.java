@@ -77,7 +77,7 @@ public final class SimulatedNodeMonitor {
             case MessageKinds.HEARTBEAT -> {
                 Heartbeat heartbeat = Heartbeat.decode(message);
                 health.onHeartbeat(node, heartbeat.health());
-                remote.onPeerWatchedPartitions(node, heartbeat.watched());
+                remote.broadcaster().onWatched(node, heartbeat.watched());
             }
             case MessageKinds.METADATA -> remote.onMessage(node, message);
             default -> replicas.onMessages(node, ByteBuffer.wrap(message));
@@ -88,11 +88,11 @@ public final class SimulatedNodeMonitor {
     public void onTick(long nowNanos) {
         boolean hasSentHeartbeats = heartbeats.onTick(nowNanos, others);
         if (ticks % TICKS_PER_METADATA == 0) {
-            remote.broadcastAll();
+            remote.broadcaster().broadcastAll();
         } else if (hasSentHeartbeats) {
-            remote.broadcastChanges();
+            remote.broadcaster().broadcastChanges();
         } else {
-            remote.broadcastUrgent();
+            remote.broadcaster().broadcastUrgent();
         }
         if (++ticks % TICKS_PER_CHECK == 0) {
             health.onTick(

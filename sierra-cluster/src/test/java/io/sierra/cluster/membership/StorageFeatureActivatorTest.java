@@ -60,19 +60,15 @@ final class StorageFeatureActivatorTest {
                         ResizeRequest.NONE,
                         THREE,
                         /* isEmpty= */ false);
-        StorageFeatureActivator.Peers peers =
-                new StorageFeatureActivator.Peers() {
-                    @Override
-                    public boolean isReachable(int node) {
-                        return !silent.contains(node);
-                    }
-
-                    @Override
-                    public void announceFeatures() {}
-                };
         activator =
                 new StorageFeatureActivator(
-                        membership, store, device, peers, TIMEOUT, () -> nowNanos);
+                        membership,
+                        store,
+                        device,
+                        node -> !silent.contains(node),
+                        () -> {},
+                        TIMEOUT,
+                        () -> nowNanos);
         activator.publishStoreFeatures();
     }
 

@@ -165,13 +165,13 @@ final class ScaleNode implements AutoCloseable {
     }
 
     private void onCommitted() {
-        if (remote.isBroadcastUrgent() && !isBroadcastDue) {
+        if (remote.broadcaster().isUrgent() && !isBroadcastDue) {
             isBroadcastDue = true;
             time.after(
                     2 * MILLI,
                     () -> {
                         isBroadcastDue = false;
-                        remote.broadcastUrgent();
+                        remote.broadcaster().broadcastUrgent();
                     });
         }
     }

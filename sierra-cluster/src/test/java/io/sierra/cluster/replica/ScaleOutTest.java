@@ -122,10 +122,10 @@ final class ScaleOutTest {
         all.set(0, PARTITIONS);
         for (ScaleNode leader : cluster.nodes) {
             for (int node = 0; node < NODES; node++) {
-                leader.remote.onPeerWatchedPartitions(node, all);
+                leader.remote.broadcaster().onWatched(node, all);
             }
-            assertThat(leader.remote.isBroadcastUrgent()).isTrue();
-            leader.remote.broadcastUrgent();
+            assertThat(leader.remote.broadcaster().isUrgent()).isTrue();
+            leader.remote.broadcaster().broadcastUrgent();
         }
 
         assertEndsAgreeAfter(5 * MILLI);

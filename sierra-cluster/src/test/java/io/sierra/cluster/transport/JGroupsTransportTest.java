@@ -204,7 +204,7 @@ class JGroupsTransportTest {
                                 .toList());
         peers.add("not-there.invalid:5000");
         JGroupsTransport transport =
-                JGroupsTransport.of(
+                new JGroupsTransport(
                         new ClusterOptions(
                                 node,
                                 NODES,

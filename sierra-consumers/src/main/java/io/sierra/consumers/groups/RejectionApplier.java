@@ -124,10 +124,8 @@ final class RejectionApplier {
             if (restarts || previous == null || current == null) {
                 return partition;
             }
-            next =
-                    current
-                            .fenceInFlightEvents(); // the member will also skip a retry that is in
-                                                    // flight
+            next = current.fenceInFlightEvents(); // the member will also skip a retry that is in
+            // flight
         } else if (previous == null && room-- <= 0) {
             return rejected.request().isRelease()
                     ? rewound(partition, event, old)
