@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -168,13 +169,10 @@ public final class SingleNodeRecovery implements AutoCloseable {
 
     /** Returns the ids of the partitions that are offline because of corruption. */
     public List<Integer> corruptPartitions() {
-        List<Integer> corrupted = new ArrayList<>();
-        for (int id = 0; id < store.partitioning().partitionCount(); id++) {
-            if (store.failureOf(id) != null) {
-                corrupted.add(id);
-            }
-        }
-        return corrupted;
+        return IntStream.range(0, store.partitioning().partitionCount())
+                .filter(id -> store.failureOf(id) != null)
+                .boxed()
+                .toList();
     }
 
     /** Makes the node start independently from now on. Can be repeated after a crash. */

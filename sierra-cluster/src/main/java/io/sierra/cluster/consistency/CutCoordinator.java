@@ -276,23 +276,17 @@ public final class CutCoordinator {
         switch (kind) {
             case MessageKinds.PAUSE -> pause(node, number);
             case MessageKinds.GO_ON -> resume(node, number);
-            case MessageKinds.PAUSED -> {
-                CutAttempt attempt = attempts.get(number);
-                if (attempt != null) {
-                    attempt.onPaused(node, read(message));
-                }
-            }
-            case MessageKinds.SURE -> {
-                CutAttempt attempt = attempts.get(number);
-                if (attempt != null) {
-                    attempt.onConfirmed(node);
-                }
-            }
-            default -> {
-                CutAttempt attempt = attempts.get(number);
-                if (attempt != null) {
-                    attempt.allPaused.complete(false);
-                }
+            default -> onResponse(node, kind, attempts.get(number), message);
+        }
+    }
+
+    private static void onResponse(
+            int node, byte kind, @Nullable CutAttempt attempt, ByteBuffer message) {
+        if (attempt != null) {
+            switch (kind) {
+                case MessageKinds.PAUSED -> attempt.onPaused(node, read(message));
+                case MessageKinds.SURE -> attempt.onConfirmed(node);
+                default -> attempt.allPaused.complete(false);
             }
         }
     }

@@ -142,10 +142,7 @@ public final class GroupManager implements AutoCloseable {
                 throw new GroupException(problem);
             }
         }
-        Failure failure = node.readBarrier(latest).join();
-        if (failure != null) {
-            throw new GroupException(failure);
-        }
+        GroupStateStream.awaitBarrier(node, latest);
         return subscriptions.resolveStartSequences(command);
     }
 

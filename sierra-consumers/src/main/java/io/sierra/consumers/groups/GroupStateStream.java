@@ -183,6 +183,13 @@ final class GroupStateStream {
         }
     }
 
+    static void awaitBarrier(Node node, int[] partitionIds) throws GroupException {
+        Failure failure = node.readBarrier(partitionIds).join();
+        if (failure != null) {
+            throw new GroupException(failure);
+        }
+    }
+
     /** Reloads the state if the partition has new events. */
     void refresh() throws IOException {
         refresh(node.reader());

@@ -5,7 +5,6 @@ import io.sierra.consumers.groups.UnacknowledgedEventFinder.Demand;
 import io.sierra.consumers.groups.state.MemberState;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.read.ListedStream;
@@ -76,7 +75,8 @@ public final class LaggingGroupFinder {
             return List.of();
         }
         storeAcknowledgements(suspects);
-        awaitLatest(suspects.stream().mapToInt(each -> each.partitionId).distinct().toArray());
+        GroupStateStream.awaitBarrier(
+                node, suspects.stream().mapToInt(each -> each.partitionId).distinct().toArray());
         for (Candidate suspect : suspects) {
             suspect.load();
         }
@@ -84,7 +84,7 @@ public final class LaggingGroupFinder {
     }
 
     private List<Candidate> loadCandidates() throws GroupException, IOException {
-        awaitLatest(node.partitionIds());
+        GroupStateStream.awaitBarrier(node, node.partitionIds());
         KnownPartitionEndsCheck.requireAllOnline(node);
         List<Candidate> matching = new ArrayList<>();
         StreamListCursor streams = new StreamListCursor(node, GroupStateStream.PREFIX, _ -> true);
@@ -100,13 +100,6 @@ public final class LaggingGroupFinder {
             }
         }
         return matching;
-    }
-
-    private void awaitLatest(int[] partitionIds) throws GroupException {
-        Failure failure = node.readBarrier(partitionIds).join();
-        if (failure != null) {
-            throw new GroupException(failure);
-        }
     }
 
     private static List<Candidate> laggingOf(List<Candidate> checked, long lastVersion)

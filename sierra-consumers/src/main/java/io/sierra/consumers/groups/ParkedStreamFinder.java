@@ -7,6 +7,7 @@ import io.sierra.consumers.groups.state.FailedStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.state.ConsumerClock;
+import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamListPage;
@@ -238,8 +239,7 @@ public final class ParkedStreamFinder {
     }
 
     private void readChanged() throws GroupException, IOException {
-        long[] ends = new long[node.partitioning().partitionCount()];
-        Arrays.setAll(ends, id -> isOnline(id) ? node.reader().watermark(id) : 0);
+        long[] ends = StreamListCursor.watermarks(node, this::isOnline);
         StreamNameRange all = new StreamNameRange(GroupManager.STREAM_PREFIX, new byte[0]);
         StreamNameRange rest = all;
         Set<StreamId> unlisted = new HashSet<>(groups.keySet());

@@ -24,7 +24,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -63,7 +62,9 @@ public record StreamGroupLister(Node node, StreamGroupManager groups) {
         List<Shown> all = new ArrayList<>();
         long bytes = 0;
         for (StreamId stream : streams) {
-            for (Shown group : await(answers.remove()).orElseGet(() -> load(stream, maxEntries))) {
+            for (Shown group :
+                    StreamGroupManager.await(answers.remove())
+                            .orElseGet(() -> load(stream, maxEntries))) {
                 bytes +=
                         GroupHeapEstimator.ofListed(group.status())
                                 + (group.setAside().size() * ID_BYTES);
@@ -76,14 +77,6 @@ public record StreamGroupLister(Node node, StreamGroupManager groups) {
             }
         }
         return all;
-    }
-
-    private static Optional<List<Shown>> await(CompletableFuture<Optional<List<Shown>>> answer) {
-        try {
-            return answer.join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof CommandRejectedException rejection ? rejection : e;
-        }
     }
 
     /** Describes a stream that fits only if others are evicted, one stream at a time. */

@@ -279,6 +279,10 @@ public final class StreamGroupManager implements AutoCloseable {
                         answer.completeExceptionally(new CommandRejectedException(error));
                     }
                 });
+        return await(answer);
+    }
+
+    static <T> T await(CompletableFuture<T> answer) {
         try {
             return answer.join();
         } catch (CompletionException e) {

@@ -1,14 +1,15 @@
 package io.sierra.consumers.subscription;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /** A live view of the positions of a subscription's sources, confined to its thread. */
 final class SubscriptionPositionsView implements Positions {
-    private final List<PartitionReadCursor> partitions;
+    private final List<PartitionReadCursor> partitions = new ArrayList<>();
 
     /**
      * Sources by stream id. An id under two partition keys is reported once, with the lower
@@ -17,23 +18,16 @@ final class SubscriptionPositionsView implements Positions {
     private final Map<StreamLookupKey, List<StreamReadCursor>> streams = new LinkedHashMap<>();
 
     SubscriptionPositionsView(List<? extends EventReadCursor> sources) {
-        partitions =
-                sources.stream()
-                        .filter(PartitionReadCursor.class::isInstance)
-                        .map(PartitionReadCursor.class::cast)
-                        .toList();
-        sources.stream()
-                .filter(StreamReadCursor.class::isInstance)
-                .map(StreamReadCursor.class::cast)
-                .forEach(this::addStream);
-    }
-
-    private void addStream(StreamReadCursor stream) {
-        StreamLookupKey name = StreamLookupKey.of(stream.streamId().utf8());
-        streams.merge(
-                name,
-                List.of(stream),
-                (some, one) -> Stream.concat(some.stream(), one.stream()).toList());
+        for (EventReadCursor source : sources) {
+            switch (source) {
+                case PartitionReadCursor partition -> partitions.add(partition);
+                case StreamReadCursor stream ->
+                        streams.computeIfAbsent(
+                                        StreamLookupKey.of(stream.streamId().utf8()),
+                                        _ -> new ArrayList<>(1))
+                                .add(stream);
+            }
+        }
     }
 
     @Override
@@ -54,9 +48,8 @@ final class SubscriptionPositionsView implements Positions {
             StreamReadCursor slowest = stream.getFirst();
             if (stream.size() > 1) {
                 slowest =
-                        stream.stream()
-                                .min(Comparator.comparingLong(StreamReadCursor::position))
-                                .orElseThrow();
+                        Collections.min(
+                                stream, Comparator.comparingLong(StreamReadCursor::position));
             }
             visitor.onStream(slowest.streamId().utf8(), slowest.position());
         }

@@ -15,10 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record SubscriptionProgress(
         long sentEvents, long acknowledgedEvents, long window, List<Position> positions) {
-    /** Returns the number of unread events, including events that the filter will drop. */
-    public long lag() {
-        return positions.stream().mapToLong(Position::lag).sum();
-    }
 
     /**
      * The read position in one stream or partition.
