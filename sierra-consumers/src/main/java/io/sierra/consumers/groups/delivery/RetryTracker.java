@@ -115,7 +115,7 @@ final class RetryTracker {
         boolean hasResuming = false;
         for (PartitionProgress partition : reading) {
             FailedStreams streams =
-                    holds.deliverableStreams(partition.id, partition.redelivery.failed());
+                    holds.withoutHeldStreams(partition.id, partition.redelivery.failed());
             boolean probes =
                     streams.firstDue(State.DELAYED, now) != null
                             || streams.firstDue(State.RETRYING, now) != null;

@@ -27,7 +27,7 @@ public record StreamHoldRequest(Map<Integer, Set<String>> byPartition) {
     }
 
     /** Returns those of a partition's failed streams that may be delivered. */
-    public FailedStreams deliverableStreams(int partitionId, FailedStreams streams) {
+    public FailedStreams withoutHeldStreams(int partitionId, FailedStreams streams) {
         FailedStreams others = streams;
         for (String id : heldStreamsOf(partitionId)) {
             others = others.withoutStream(id);
