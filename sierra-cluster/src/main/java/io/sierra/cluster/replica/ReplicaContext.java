@@ -3,7 +3,6 @@ package io.sierra.cluster.replica;
 import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicationTimeouts;
-import io.sierra.storage.bucket.BucketStore;
 import java.time.InstantSource;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
@@ -44,15 +43,5 @@ public record ReplicaContext(
                 limits,
                 copyLimits,
                 times);
-    }
-
-    LocalReplica open(
-            int partitionId,
-            BucketStore store,
-            MessageBatcher messages,
-            AppendResultHandler answers,
-            AdaptiveTimeouts timeouts,
-            long time) {
-        return new LocalReplica(partitionId, store, this, messages, answers, timeouts, time);
     }
 }

@@ -41,7 +41,8 @@ final class ReplicaFactory {
     }
 
     LocalReplica open(int id, BucketStore store, long time) {
-        LocalReplica replica = context.open(id, store, outgoing, answers, timeouts, time);
+        LocalReplica replica =
+                new LocalReplica(id, store, context, outgoing, answers, timeouts, time);
         replica.setTarget(targets.getOrDefault(id, List.of()));
         if (!timeouts.times().equals(context.times())) {
             replica.onTimeoutsChanged(time);

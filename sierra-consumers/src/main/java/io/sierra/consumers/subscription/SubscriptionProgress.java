@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record SubscriptionProgress(
         long sentEvents, long acknowledgedEvents, long window, List<Position> positions) {
-
     /**
      * The read position in one stream or partition.
      *
