@@ -125,7 +125,6 @@ public record BackupManifest(
         return manifest.withChecksum(manifest.computedChecksum());
     }
 
-    /** Returns true if a partition ends early. */
     public boolean hasLaggingPartitions() {
         return formatVersion == FORMAT_VERSION_OF_LAGGING;
     }

@@ -45,7 +45,6 @@ public final class BackupTargetLocation implements Closeable {
         return isBucket ? BackupTarget.open(device()) : BackupTarget.open(directory);
     }
 
-    /** Opens or creates the target, and locks it. */
     public BackupTarget openOrCreate(UUID storeId) throws IOException {
         return BackupTarget.openOrCreate(device(), storeId);
     }

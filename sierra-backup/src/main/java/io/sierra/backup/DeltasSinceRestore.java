@@ -13,7 +13,6 @@ import java.util.List;
  * @param mayErase false if these deltas are complete, and hold no erasure
  */
 public record DeltasSinceRestore(long events, boolean mayErase) {
-    /** Reads the deltas. */
     public static DeltasSinceRestore read(DeltaLog log, RestoreOrigin.Chain origin)
             throws IOException {
         Counter counter = new Counter();

@@ -20,7 +20,6 @@ public final class ManifestCache {
 
     private record Parsed(String sha256, BackupManifest manifest) {}
 
-    /** See {@link BackupManifest#parse}. */
     BackupManifest parse(byte[] json, String file) throws IOException {
         String sha256 = Sha256.of(json);
         Parsed known = byFile.get(file);

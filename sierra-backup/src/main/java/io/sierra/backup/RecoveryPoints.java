@@ -161,7 +161,6 @@ public final class RecoveryPoints {
                         delta -> delta.kind() != DeltaHeader.Kind.FENCE);
     }
 
-    /** Describes the problem if the newest recovery point is in the future. */
     public static Optional<String> describeClockSkew(Instant newest) {
         return Optional.of(newest)
                 .filter(time -> time.isAfter(Instant.now().plus(MAX_CLOCK_ERROR)))

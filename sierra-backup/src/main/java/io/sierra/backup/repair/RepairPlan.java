@@ -55,7 +55,6 @@ public record RepairPlan(
         problems = List.copyOf(problems);
     }
 
-    /** Returns true if the plan has no actions. */
     public boolean isEmpty() {
         return !restoresMeta
                 && segments.isEmpty()

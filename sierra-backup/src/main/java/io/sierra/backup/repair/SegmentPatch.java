@@ -83,7 +83,6 @@ record SegmentPatch(
                 .formatted(target.describe(copy), copy.lengthBytes());
     }
 
-    /** Returns the bytes of a backup's copy of a segment. */
     static Bytes bytesOf(BackupTarget target, SegmentCopy copy) {
         return (bytes, offset) -> {
             try (DeviceFile file = target.open(copy)) {

@@ -100,7 +100,6 @@ record StandbySegmentRecordStore(Device device) {
         }
     }
 
-    /** Deletes all records and their directories. */
     void deleteAll() throws IOException {
         deleteExcept(Set.of());
         for (int id = 0; device.exists(SegmentId.bucketDirectory(id)); id++) {

@@ -57,7 +57,6 @@ public record Deadline(
         return hasPrefix(stream.utf8(), stream.lengthBytes() - 1);
     }
 
-    /** Returns true if the stream may have a deadline. */
     public static boolean isAllowedOn(StreamId stream) {
         return stream.utf8()[0] != '$' && stream.lengthBytes() <= MAX_STREAM_LENGTH_BYTES;
     }
@@ -135,7 +134,6 @@ public record Deadline(
         return !key.equals(records.defaultPartitionKey());
     }
 
-    /** Returns true if a record can have this event name. */
     public static boolean isRecordName(byte[] name) {
         return Arrays.equals(name, SET) || Arrays.equals(name, CANCELLED);
     }

@@ -32,7 +32,6 @@ public enum PartitionKeyRule {
         return this == TAG && keyOfTag(streamId) != null && !SystemStreams.contains(streamId);
     }
 
-    /** Returns true if {@link #keyOf} is reliable for this stream. */
     public boolean isKnownFor(StreamId streamId) {
         return this != UNKNOWN || keyOfTag(streamId) == null;
     }

@@ -34,7 +34,6 @@ public final class SystemStreams {
 
     private SystemStreams() {}
 
-    /** Returns true if the stream is a system stream. */
     public static boolean contains(StreamId stream) {
         return stream.utf8()[0] == '$'
                 && (stream.equals(ERASED)

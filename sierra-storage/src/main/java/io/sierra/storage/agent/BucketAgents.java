@@ -62,7 +62,6 @@ public final class BucketAgents {
         return agents;
     }
 
-    /** Returns the agent that owns the bucket. */
     public BucketAgent agentFor(int bucketId) {
         return agents.get(bucketId % agents.size());
     }

@@ -159,7 +159,6 @@ public final class BucketArchiver {
         return files.segmentId(bucketId, segmentNumber);
     }
 
-    /** Returns true if the segment is in cold storage. */
     public boolean isArchived(int segmentNumber) {
         return !archived.isEmpty() && archived.containsKey(segmentNumber);
     }

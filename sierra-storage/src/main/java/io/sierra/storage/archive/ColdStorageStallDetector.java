@@ -33,7 +33,6 @@ public final class ColdStorageStallDetector {
         lastProgressNanos.put(Thread.currentThread(), nanoTime.getAsLong());
     }
 
-    /** Stops watching the current thread. */
     public void stopWatchingThread() {
         lastProgressNanos.remove(Thread.currentThread());
     }

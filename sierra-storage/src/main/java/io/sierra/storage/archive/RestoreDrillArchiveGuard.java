@@ -31,7 +31,6 @@ public final class RestoreDrillArchiveGuard {
         markAsDrill(store, Instant.EPOCH);
     }
 
-    /** Marks a restored store as a trial copy. */
     public static void markAsDrill(Device store, Instant recoveryPoint) throws IOException {
         AtomicFile.write(store, MARKER, (recoveryPoint + "\n").getBytes(StandardCharsets.UTF_8));
     }
@@ -90,7 +89,6 @@ public final class RestoreDrillArchiveGuard {
         return "";
     }
 
-    /** Returns the objection for a marked store. */
     public static String rejectionReasonForMarkedStore(Device store) {
         return "no segments move during a restore drill: to use this store in production, delete %s and restart the server"
                 .formatted(store.describe(MARKER));

@@ -282,7 +282,6 @@ public final class Bucket implements AutoCloseable {
         return backPressure;
     }
 
-    /** Returns the scheduler of this bucket's deadlines. */
     public DeadlineScheduler deadlineScheduler() {
         return deadlines;
     }

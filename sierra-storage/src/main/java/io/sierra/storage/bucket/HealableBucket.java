@@ -256,7 +256,6 @@ public final class HealableBucket {
         }
     }
 
-    /** Asks the bucket thread to reopen the bucket. */
     public BucketReopener requestReopening(BucketReopener.Changes changes) {
         BucketReopener reopening = new BucketReopener(bucket, store, changes);
         bucket.request(reopening);

@@ -483,7 +483,6 @@ public final class ReplicatedLogs implements AutoCloseable {
         return segment < last - 1 ? segment : -1;
     }
 
-    /** Returns a partition's uncommitted entries in log order. */
     public List<UncommittedEntry> uncommittedEntries(int partitionId) {
         return List.copyOf(log(partitionId).uncommittedEntries());
     }

@@ -84,7 +84,6 @@ final class StagedTransaction {
         return FormatFeatures.neededBy(partitionId, partitionKey, events);
     }
 
-    /** Returns true if the transaction is a tombstone. */
     boolean isTombstone() {
         return size() == 1 && Tombstone.isTombstone(partitionId, partitionKey, events.getFirst());
     }

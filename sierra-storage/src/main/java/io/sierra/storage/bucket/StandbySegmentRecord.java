@@ -46,7 +46,6 @@ public record StandbySegmentRecord(
                     .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
                     .build();
 
-    /** Returns the path of a segment's record. */
     public static String pathOf(SegmentId segment) {
         return "%s/%010d.json"
                 .formatted(

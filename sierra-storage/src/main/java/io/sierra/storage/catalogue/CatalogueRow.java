@@ -130,7 +130,6 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         setValue(CatalogueRowKind.WEIGHT, 2 * events + (begins ? 1 : 0));
     }
 
-    /** Returns the event count of a stream row. */
     long events() {
         return value(CatalogueRowKind.WEIGHT) >>> 1;
     }

@@ -134,7 +134,6 @@ final class SelectionIndexFileSet {
         }
     }
 
-    /** Returns true if a file covers the whole segment. */
     boolean isComplete(int segment) {
         return retired.containsKey(segment) || filesOf(segment).containsKey(wholeOf(segment));
     }

@@ -37,7 +37,6 @@ public record SegmentFile(
         return dataEnd == UNKNOWN_END ? lengthBytes : dataEnd;
     }
 
-    /** Returns a copy with a different {@code dataEnd}. */
     public SegmentFile withDataEnd(long end) {
         return new SegmentFile(id, kind, end, lengthBytes, indexFiles);
     }
@@ -47,7 +46,6 @@ public record SegmentFile(
         return kind == Kind.SEALED && lengthBytes == 0;
     }
 
-    /** Returns true if the segment has frames to read. */
     public boolean hasFrames() {
         return kind == Kind.SEALED || kind == Kind.OPEN;
     }

@@ -163,7 +163,6 @@ public final class BucketFileView implements AutoCloseable {
                 : headerOf(segment.segmentNumber() + 1).previousDataEnd();
     }
 
-    /** Returns true if a repair has accepted a loss in a segment. */
     public boolean hasAcceptedLoss(CloneFileInfo segment) throws IOException {
         return headerOf(segment.segmentNumber()).hasAcceptedLoss();
     }

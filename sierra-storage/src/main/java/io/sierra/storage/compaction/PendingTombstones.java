@@ -238,7 +238,6 @@ public final class PendingTombstones {
         return confirmed.hasExpiryTombstones();
     }
 
-    /** Returns true if retention should pause. */
     boolean shouldPauseRetention() {
         return hasReached(RETENTION_PERCENT);
     }
@@ -436,7 +435,6 @@ public final class PendingTombstones {
                 : blockReasons.values().stream().findFirst().orElse(null);
     }
 
-    /** Returns true if {@link #rebalance} has work to do. */
     synchronized boolean needsRebalancing(long nowMillis) {
         return canRemoveApplied(nowMillis) || canLoadExcess() || excess.hasObsoleteFile(nowMillis);
     }

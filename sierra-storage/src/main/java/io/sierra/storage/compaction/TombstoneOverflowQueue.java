@@ -167,7 +167,6 @@ public final class TombstoneOverflowQueue implements TombstoneSet.Overflow, Auto
                 });
     }
 
-    /** Returns true if {@link #deleteObsoleteFiles} has a file to delete. */
     boolean hasObsoleteFile(long nowMillis) {
         return !isEmpty
                 && withLock(
@@ -194,7 +193,6 @@ public final class TombstoneOverflowQueue implements TombstoneSet.Overflow, Auto
         isEmpty = files.isEmpty();
     }
 
-    /** Returns the number of tombstones in the queue. */
     int queued() {
         return queued.get();
     }

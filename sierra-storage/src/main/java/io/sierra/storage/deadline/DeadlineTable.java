@@ -254,7 +254,6 @@ final class DeadlineTable {
         return table;
     }
 
-    /** Returns the largest length of an encoded table. */
     static long maxEncodedBytes(int maxSize) {
         return 3 * Long.BYTES + (long) maxSize * SLOT_BYTES;
     }

@@ -40,7 +40,6 @@ public record RetainedCorruptRange(long start, long end, String problem, int par
                 corruption.start(), corruption.end(), corruption.problem(), partitionId);
     }
 
-    /** Returns true if the offset lies within this range. */
     public boolean covers(long fileOffset) {
         return start <= fileOffset && fileOffset < end;
     }

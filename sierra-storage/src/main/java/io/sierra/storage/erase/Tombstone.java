@@ -65,14 +65,12 @@ public record Tombstone(
         return SystemStreams.keyOfOrders(partitionId);
     }
 
-    /** Returns true if the event is a tombstone of the given partition. */
     public static boolean isTombstone(int partitionId, PartitionKey key, NewEvent event) {
         return event.streamId().lengthBytes() == STREAM.lengthBytes()
                 && event.streamId().equals(STREAM)
                 && key.equals(partitionKeyOf(partitionId));
     }
 
-    /** Returns true if the event is the tombstone of an erasure. */
     public static boolean isErasure(int partitionId, PartitionKey key, NewEvent event) {
         return isTombstone(partitionId, key, event) && !isExpiry(event);
     }
@@ -142,7 +140,6 @@ public record Tombstone(
         }
     }
 
-    /** Returns a copy with another segment number. */
     public Tombstone withSegmentNumber(int newSegmentNumber) {
         return new Tombstone(
                 partitionId,
@@ -157,7 +154,6 @@ public record Tombstone(
                 expiry);
     }
 
-    /** Returns a copy with another tombstone number. */
     public Tombstone withNumber(long newNumber) {
         return new Tombstone(
                 partitionId,
@@ -228,7 +224,6 @@ public record Tombstone(
                                 SystemStreamKind.ofReserved(streamId.toString()));
     }
 
-    /** Returns true if this tombstone may cover events of the stream. */
     public boolean mayCoverStream(StreamId stream) {
         return expiry instanceof Expiry.Prefix prefix
                 ? new StreamPrefixTombstoneMatcher(this, prefix).covers(stream)
@@ -241,7 +236,6 @@ public record Tombstone(
                 UUID.fromString(TombstonePayload.read(payload).text(TombstonePayload.KEY)));
     }
 
-    /** Returns true if this tombstone covers the reader's current event. */
     public boolean covers(FrameReader event) {
         StreamId stream = event.streamId();
         long sequence = event.partitionSequence();

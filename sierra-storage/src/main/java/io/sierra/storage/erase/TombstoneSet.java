@@ -88,7 +88,6 @@ public final class TombstoneSet {
         return count == 0 && usedOverflow() == null;
     }
 
-    /** Returns the number of tombstones in the heap. */
     public int inMemoryCount() {
         return count;
     }
@@ -190,7 +189,6 @@ public final class TombstoneSet {
                         Long.MAX_VALUE);
     }
 
-    /** Returns true if a tombstone expires the event. */
     public boolean isExpired(FrameReader event) {
         return expireBelow(event, Long.MAX_VALUE) || expiresInOverflow(event, Long.MAX_VALUE);
     }
@@ -238,7 +236,6 @@ public final class TombstoneSet {
         return false;
     }
 
-    /** Returns true if a tombstone may expire events of the stream. */
     public boolean mayHaveExpiredEvents(StreamId stream, int partitionId) {
         if (trimmed.has(stream)
                 || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
@@ -249,7 +246,6 @@ public final class TombstoneSet {
         return further != null && further.mayHaveExpiredEvents(stream, partitionId);
     }
 
-    /** Returns true if any tombstone expires events. */
     public boolean hasExpiryTombstones() {
         if (!trimmed.isEmpty() || !prefixes.isEmpty()) {
             return true;
@@ -270,7 +266,6 @@ public final class TombstoneSet {
                         .toList();
     }
 
-    /** Returns the stream prefixes of all prefix tombstones. */
     public Set<String> expiringPrefixes() {
         Set<String> all =
                 prefixes.values().stream()

@@ -57,7 +57,6 @@ public final class StoreHealer {
         }
     }
 
-    /** Schedules a check of a segment for corruption. */
     public void scheduleCheck(int bucketId, int segmentNumber) {
         suspects.computeIfAbsent(bucketId, _ -> ConcurrentHashMap.newKeySet()).add(segmentNumber);
     }

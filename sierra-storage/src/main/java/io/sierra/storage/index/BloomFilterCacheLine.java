@@ -30,7 +30,6 @@ final class BloomFilterCacheLine {
         return Math.max(1, Math.ceilDiv(keys, KEYS_PER_LINE));
     }
 
-    /** Returns the number of the filter line that a hash belongs to. */
     static long number(long hash, long lineCount) {
         return Math.unsignedMultiplyHigh(hash, lineCount);
     }

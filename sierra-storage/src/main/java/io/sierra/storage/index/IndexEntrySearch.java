@@ -114,7 +114,6 @@ final class IndexEntrySearch {
         return order <= 0;
     }
 
-    /** Returns a pass over all entries. */
     Pass pass() {
         return new Pass();
     }

@@ -34,7 +34,6 @@ public final class IndexExecutors implements AutoCloseable {
         return new SharedThread(sealing);
     }
 
-    /** Executor that merges indexes into runs. */
     public BackgroundExecutor mergeExecutor() {
         return new SharedThread(merging);
     }
@@ -44,7 +43,6 @@ public final class IndexExecutors implements AutoCloseable {
         return new SharedThread(mergingLong);
     }
 
-    /** Executor that rebuilds missing indexes. */
     public BackgroundExecutor rebuildExecutor() {
         return new SharedThread(rebuilding);
     }

@@ -5,7 +5,6 @@ final class IndexLookupCounters {
     private long filterProbes;
     private long searches;
 
-    /** Returns the number of Bloom filters probed. */
     long filterProbes() {
         return filterProbes;
     }

@@ -133,7 +133,6 @@ public final class IndexRecovery implements AutoCloseable {
                 : frames.dataLengthBytes(segment);
     }
 
-    /** Returns the segments that {@link #finish} has to scan. */
     public List<Integer> segmentsToRead() {
         return toRead().stream().map(IndexTableRecovery.UnindexedPart::segment).distinct().toList();
     }

@@ -26,7 +26,6 @@ public final class IndexScanProgress {
         if (reached - reportedBytes >= STEP_BYTES) report(reached);
     }
 
-    /** Records that the scan is complete. */
     public void finish() {
         report(lengthBytes);
     }

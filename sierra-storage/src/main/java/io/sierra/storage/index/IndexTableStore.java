@@ -232,7 +232,6 @@ final class IndexTableStore {
         return write(index, index.part().endingAt(end), end.fileOffset(), () -> WritePace.PROMPT);
     }
 
-    /** Deletes the bookmarks of a part and of all later parts. */
     void deleteBookmarksFrom(int segment, SegmentPart part) throws IOException {
         bookmarks(segment).deleteFrom(part.number());
     }

@@ -11,7 +11,6 @@ import io.sierra.protocol.id.StreamId;
 public record StreamKey(long high, long low) {
     private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
 
-    /** Returns the key of a stream in a partition. */
     public static StreamKey of(StreamId streamId, int partitionId) {
         PartitionKey name = streamId.defaultPartitionKey();
         long salt = (partitionId + 1) * GOLDEN_RATIO;

@@ -80,7 +80,6 @@ public record TieredMergePolicy(int fanOut, int maxLength) {
         return Optional.empty();
     }
 
-    /** Returns true if more than {@code merges} short merges are due. */
     boolean hasMoreShort(List<SegmentRange> tables, int merges) {
         int neighbours = 0;
         for (SegmentRange table : tables) {

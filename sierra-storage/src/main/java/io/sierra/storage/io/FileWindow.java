@@ -80,7 +80,6 @@ public final class FileWindow implements AutoCloseable {
         return start + bytes.byteSize();
     }
 
-    /** Returns the current length of the file. */
     public long fileLengthBytes() throws IOException {
         return file.size();
     }

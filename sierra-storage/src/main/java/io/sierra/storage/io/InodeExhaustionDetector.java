@@ -49,7 +49,6 @@ public final class InodeExhaustionDetector {
         }
     }
 
-    /** Returns true if a failure reports a lack of inodes. */
     public static boolean isInodeExhaustion(IOException failure) {
         return String.valueOf(failure.getMessage()).contains(EXPLANATION);
     }

@@ -54,7 +54,6 @@ final class PageCacheSystemCalls {
         }
     }
 
-    /** Removes pages from the page cache. */
     static void evict(MemorySegment chunk, int pages) {
         for (int left = pages; left != 0; ) {
             int firstRun = left & ~(left + Integer.lowestOneBit(left));

@@ -129,7 +129,6 @@ public final class LogWalk {
         frames.startingAt(bookmark.fileOffset());
     }
 
-    /** Replays all remaining frames. */
     public void replayAll(FrameWalk frames) throws IOException {
         boolean hasMore = true;
         while (hasMore) {

@@ -85,7 +85,6 @@ public final class SegmentEnd {
         isComplete = true;
     }
 
-    /** Returns true if {@link #dataEnd} is known. */
     public boolean hasDataEndOffset() {
         return dataEnd != FrameWalk.UNKNOWN_END;
     }

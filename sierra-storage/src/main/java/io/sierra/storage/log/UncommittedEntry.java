@@ -46,7 +46,6 @@ public record UncommittedEntry(
 
     private static final long DEADLINE_RECORD = 2;
 
-    /** Allocates an array for the index data of {@code count} events. */
     public static long[] allocateEventArray(int count) {
         return new long[count * LONGS_PER_EVENT];
     }
@@ -76,7 +75,6 @@ public record UncommittedEntry(
         }
     }
 
-    /** Returns true if one of the events is a deadline record. */
     public boolean hasDeadlineRecord() {
         for (int at = 0; at < events.length; at += LONGS_PER_EVENT) {
             if ((events[at + 3] & DEADLINE_RECORD) != 0) {

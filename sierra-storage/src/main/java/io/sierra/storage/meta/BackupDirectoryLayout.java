@@ -46,7 +46,6 @@ public final class BackupDirectoryLayout {
         return name.matches("repair-[-0-9T.]+Z");
     }
 
-    /** Directory with the segment copies of a bucket. */
     public static String segmentsDirectory(int bucketId) {
         return "%s/%05d".formatted(SEGMENTS, bucketId);
     }

@@ -79,7 +79,6 @@ public record BackupTimestampFiles(Path directory) {
         Files.deleteIfExists(directory.resolve(fileOf(kind)));
     }
 
-    /** Returns the time of the last backup of any kind. */
     public Optional<Instant> lastBackupTime() {
         return read(LAST, Instant::parse);
     }

@@ -55,7 +55,6 @@ public final class FormatFeatures {
 
     private FormatFeatures() {}
 
-    /** Returns the partition key rule of a store with these features. */
     public static PartitionKeyRule partitionKeyRule(Set<String> features) {
         return features.contains(TAGS) ? PartitionKeyRule.TAG : PartitionKeyRule.NAME;
     }

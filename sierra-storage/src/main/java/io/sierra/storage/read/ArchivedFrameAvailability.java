@@ -19,7 +19,6 @@ public interface ArchivedFrameAvailability {
                 public void requireAvailableLocally(long frameLocation) {}
             };
 
-    /** Returns true if the segment is in cold storage. */
     boolean isArchived(int segmentNumber);
 
     /**

@@ -136,7 +136,6 @@ public final class BucketReader {
         archived = frames;
     }
 
-    /** Returns true if a segment is in cold storage. */
     public boolean isArchived(int segment) {
         return archived.isArchived(segment);
     }
@@ -286,7 +285,6 @@ public final class BucketReader {
         }
     }
 
-    /** Returns the index of this bucket's tombstones. */
     public TombstoneIndex tombstoneIndex() {
         return new TombstoneIndex(index);
     }
@@ -431,7 +429,6 @@ public final class BucketReader {
         }
     }
 
-    /** Returns the jumps of a partition below a watermark. */
     public SequenceJumps jumps(int partitionId, long watermark) throws IOException {
         return SequenceJumps.find(watermark, at -> lostRange(partitionId, at, watermark));
     }

@@ -43,7 +43,6 @@ public final class CheckpointStreamNaming {
         return SystemStreamKind.of(stream) == SystemStreamKind.PROCESSOR;
     }
 
-    /** Returns true if an event with this name in this stream is a checkpoint. */
     public static boolean isCheckpoint(String stream, String eventName) {
         return isCheckpointStream(stream) && SystemStreamKind.ofRecord(stream, eventName) != null;
     }

@@ -18,7 +18,6 @@ public final class EventNameFilter {
         Arrays.sort(this.names, Arrays::compare);
     }
 
-    /** Returns true if the event's name is in this set. */
     public boolean matches(EventView event) {
         event.copyName(name.clear());
         int low = 0;

@@ -186,7 +186,6 @@ abstract class EventScanner {
         return selector.costOf(cursor);
     }
 
-    /** Returns true if the scan filters events. */
     final boolean isSelective() {
         return !selector.isEverything();
     }

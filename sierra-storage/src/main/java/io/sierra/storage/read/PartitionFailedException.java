@@ -18,7 +18,6 @@ public final class PartitionFailedException extends IOException {
         return partitionId;
     }
 
-    /** Returns the reason why the partition is offline. */
     public String reason() {
         return reason;
     }

@@ -36,7 +36,6 @@ public record PrefetchedLookup(
                 : NONE;
     }
 
-    /** Returns true if the lookup found a frame location. */
     boolean leadsToFrame() {
         return known && location != FrameLocation.NONE;
     }

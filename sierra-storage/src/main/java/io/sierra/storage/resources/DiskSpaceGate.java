@@ -61,7 +61,6 @@ public final class DiskSpaceGate {
         return segments.getAsLong();
     }
 
-    /** Returns the progress of the copies that this store receives. */
     public ReplicaCopyProgress replicaCopyProgress() {
         return copies;
     }

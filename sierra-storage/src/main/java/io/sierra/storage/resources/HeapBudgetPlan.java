@@ -83,7 +83,6 @@ public final class HeapBudgetPlan {
             return kind;
         }
 
-        /** Returns the limit of this share in this process. */
         public long limitBytes() {
             return CURRENT.limitBytes(this);
         }

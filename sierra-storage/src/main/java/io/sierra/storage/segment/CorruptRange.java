@@ -37,7 +37,6 @@ public record CorruptRange(
         return header != null && header.kind().isLogEntry() ? header : null;
     }
 
-    /** Returns true if the range may have contained entries of the partition. */
     public boolean mayContainPartition(int partitionId) {
         Header entry = entryHeader();
         return entry == null || entry.partitionId() == partitionId;

@@ -50,12 +50,10 @@ public final class FrameEncoder {
         return FrameLayout.align(length);
     }
 
-    /** Returns the size of a frame with an empty body. */
     public static long lengthOfEmptyFrame() {
         return FrameLayout.align(FrameLayout.HEADER_LENGTH);
     }
 
-    /** Returns the size of a checkpoint frame for this many partitions. */
     public static long lengthOfCheckpoint(int partitions) {
         return FrameLayout.align(
                 FrameLayout.HEADER_LENGTH + SegmentCheckpoint.lengthBytes(partitions));
@@ -118,7 +116,6 @@ public final class FrameEncoder {
         return FrameLayout.align(FrameLayout.HEADER_LENGTH + (long) bodyLengthBytes);
     }
 
-    /** Encodes a {@link FrameKind#REPLICAS} frame. */
     public void encodeReplicaStates(
             ByteBuffer buffer, FrameStamp stamp, Collection<ReplicaState> states) {
         int start = buffer.position();

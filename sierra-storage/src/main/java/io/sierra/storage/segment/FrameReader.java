@@ -407,13 +407,11 @@ public final class FrameReader {
                 data, frame + FrameLayout.HEADER_LENGTH, stored - FrameLayout.HEADER_LENGTH);
     }
 
-    /** Returns true if this frame is a {@link SequenceJump}. */
     public boolean isSequenceJump() {
         return kind() == FrameKind.LOST
                 && SequenceJump.isJumpMarker(firstSequence(), endSequence(), lostStreamVersions());
     }
 
-    /** Returns true if this frame records an accepted data loss. */
     public boolean isAcceptedLoss() {
         return kind() == FrameKind.LOST && !isSequenceJump();
     }
@@ -832,7 +830,6 @@ public final class FrameReader {
         return streamIds.of(streamIdBytes());
     }
 
-    /** Returns true if the event has exactly this name, metadata and payload. */
     public boolean hasContent(byte[] name, byte[] metadata, byte[] payload) {
         long nameOffset = streamIdOffset() + streamIdLengthBytes();
         return equal(nameOffset, nameLengthBytes(), name)

@@ -85,7 +85,6 @@ public record LostEntries(
                 List.of());
     }
 
-    /** Returns this range with another end. */
     public LostEntries withEnd(long newLastLogIndex, long newEndSequence, int newDigest) {
         return new LostEntries(
                 partitionId,

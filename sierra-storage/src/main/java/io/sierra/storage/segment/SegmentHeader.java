@@ -80,7 +80,6 @@ public record SegmentHeader(
         return withLossAcceptedAt(now, copy.lostNumbers);
     }
 
-    /** Returns true if a repair has accepted a loss in this segment. */
     public boolean hasAcceptedLoss() {
         return lossAcceptedNanos != 0;
     }
@@ -187,7 +186,6 @@ public record SegmentHeader(
                 buffer, new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(storeId)), file);
     }
 
-    /** Returns true if the segment belongs to the store with this id. */
     public boolean belongsToStore(UUID storeId) {
         return storeIdMostSignificantBits == storeId.getMostSignificantBits()
                 && storeIdLeastSignificantBits == storeId.getLeastSignificantBits();

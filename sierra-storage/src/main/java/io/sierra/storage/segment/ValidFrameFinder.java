@@ -93,7 +93,6 @@ public final class ValidFrameFinder implements AutoCloseable {
         return frame;
     }
 
-    /** Returns the current length of the file. */
     public long lengthBytes() throws IOException {
         return window.fileLengthBytes();
     }
@@ -243,7 +242,6 @@ public final class ValidFrameFinder implements AutoCloseable {
                 : null;
     }
 
-    /** Creates the exception for a segment without a valid {@link #checkpoint}. */
     public CorruptSegmentException corruptCheckpointError() throws IOException {
         long first = SegmentHeader.LENGTH_BYTES;
         return validateAt(first) == Verdict.VALID
@@ -338,7 +336,6 @@ public final class ValidFrameFinder implements AutoCloseable {
                 : frame.nextFileOffset();
     }
 
-    /** Creates the exception for an offset that has no valid frame. */
     public CorruptSegmentException corruptionErrorAt(long fileOffset) throws IOException {
         return corruptionErrorAt(fileOffset, endAt(fileOffset));
     }

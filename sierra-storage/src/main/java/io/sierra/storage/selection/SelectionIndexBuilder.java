@@ -103,7 +103,6 @@ public final class SelectionIndexBuilder {
         }
     }
 
-    /** Adds all chunks of a file. */
     public void add(SelectionIndexFile file) throws IOException {
         encoded.addAll(file.readAll());
     }

@@ -41,7 +41,6 @@ public final class BackPressureCounts {
         return counter(cause).get();
     }
 
-    /** Adds all counts of {@code other} to this object. */
     public void add(BackPressureCounts other) {
         counts.forEach((cause, count) -> count.addAndGet(other.get(cause)));
     }

@@ -20,7 +20,6 @@ public interface FormatFeatureGate {
                 public void enable(String feature) {}
             };
 
-    /** Returns true if the store has enabled the feature. */
     boolean isEnabled(String feature);
 
     /**

@@ -124,7 +124,6 @@ public final class SegmentPreallocator implements AutoCloseable {
         this.background = background;
     }
 
-    /** Returns true if the disk has space for {@code lengthBytes} in addition to the reserve. */
     public static boolean hasDiskSpace(Device device, long lengthBytes) throws IOException {
         return device.usableBytes() >= RESERVED_BYTES + lengthBytes;
     }

@@ -154,7 +154,6 @@ public final class SegmentWriter implements AutoCloseable {
         return allocator.isComplete(stagedEnd() + lengthBytes);
     }
 
-    /** Returns the number of bytes that this writer has appended. */
     long addedBytes() {
         return stagedEnd() - resumedAt;
     }
