@@ -38,18 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A fence entry ends the previous chain before the base's end position is chosen, so each point
  * in time belongs to one chain.
  */
-final class DeltaChainStarter {
-    private final BackupTarget target;
-    private final DeltaLog log;
-    private final UUID history;
-    private final InstantSource clock;
-
-    DeltaChainStarter(BackupTarget target, DeltaLog log, UUID history, InstantSource clock) {
-        this.target = target;
-        this.log = log;
-        this.history = history;
-        this.clock = clock;
-    }
+record DeltaChainStarter(BackupTarget target, DeltaLog log, UUID history, InstantSource clock) {
 
     /** Throws unless the log, or without a log the store id, assigns the target to this store. */
     void requireOwnership(UUID storeId) throws IOException {

@@ -17,24 +17,12 @@ import org.slf4j.LoggerFactory;
  * that {@link ExpiredRowFileStore} has recorded. Files are replaced one by one, oldest first, and
  * the work can be repeated after a crash. No file may be built or merged concurrently.
  */
-final class CatalogueCompactor {
+record CatalogueCompactor(
+        Device device,
+        CatalogueFileSet files,
+        ExpiredRowFileStore expired,
+        BooleanSupplier cancelled) {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogueCompactor.class);
-
-    private final Device device;
-    private final CatalogueFileSet files;
-    private final ExpiredRowFileStore expired;
-    private final BooleanSupplier cancelled;
-
-    CatalogueCompactor(
-            Device device,
-            CatalogueFileSet files,
-            ExpiredRowFileStore expired,
-            BooleanSupplier cancelled) {
-        this.device = device;
-        this.files = files;
-        this.expired = expired;
-        this.cancelled = cancelled;
-    }
 
     /**
      * Applies and deletes the deltas; returns false if files were dropped for a rebuild instead.

@@ -10,16 +10,12 @@ import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Writes catalogue files under a temporary name, which is deleted if the write fails. */
-final class CatalogueFileWriter {
-    private final Device device;
-    private final BooleanSupplier cancelled;
-
-    /** Creates a writer that polls {@code cancelled} before each block. */
-    CatalogueFileWriter(Device device, BooleanSupplier cancelled) {
-        this.device = device;
-        this.cancelled = cancelled;
-    }
+/**
+ * Writes catalogue files under a temporary name, which is deleted if the write fails.
+ *
+ * @param cancelled polled before each block
+ */
+record CatalogueFileWriter(Device device, BooleanSupplier cancelled) {
 
     /** Writes a file, and makes its contents and directory entry durable. */
     void write(CatalogueFileId id, RowCursor rows, Supplier<WritePace> pace) throws IOException {

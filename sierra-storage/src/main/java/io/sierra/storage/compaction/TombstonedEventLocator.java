@@ -12,16 +12,12 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Uses the indexes to locate the events that tombstones cover, for compaction. */
-public final class TombstonedEventLocator {
-    private final BucketIndex index;
-    private final IntFunction<@Nullable String> corruption;
-
-    /** Creates a lookup; {@code corruption} returns why a partition is offline, or null. */
-    public TombstonedEventLocator(BucketIndex index, IntFunction<@Nullable String> corruption) {
-        this.index = index;
-        this.corruption = corruption;
-    }
+/**
+ * Uses the indexes to locate the events that tombstones cover, for compaction.
+ *
+ * @param corruption returns why a partition is offline, or null
+ */
+public record TombstonedEventLocator(BucketIndex index, IntFunction<@Nullable String> corruption) {
 
     /** Adds the numbers of the segments that may hold events covered by the tombstone. */
     void addSegmentsOf(

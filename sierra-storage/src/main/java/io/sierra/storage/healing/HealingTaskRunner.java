@@ -22,33 +22,18 @@ import org.slf4j.LoggerFactory;
  * Executes the stages of a {@link HealingTask}: confirms that the segment is corrupt, rewrites it
  * with entries from other replicas, and reindexes it if necessary. Only the reopening of the bucket
  * then remains.
+ *
+ * @param patchesOpenSegment true if the open segment is patched instead of being sealed first. This
+ *     is the case if startup has found the segment corrupt, because sealing would then lose the
+ *     ends of its logs.
  */
-final class HealingTaskRunner {
+record HealingTaskRunner(
+        HealableBucket bucket,
+        HealingTaskSet tasks,
+        HealingContext context,
+        int rewritesOfNode,
+        boolean patchesOpenSegment) {
     private static final Logger LOG = LoggerFactory.getLogger(HealingTaskRunner.class);
-
-    private final HealableBucket bucket;
-    private final HealingTaskSet tasks;
-    private final HealingContext context;
-    private final int rewritesOfNode;
-
-    /**
-     * True if the open segment is patched instead of being sealed first. This is the case if
-     * startup has found the segment corrupt, because sealing would then lose the ends of its logs.
-     */
-    private final boolean patchesOpenSegment;
-
-    HealingTaskRunner(
-            HealableBucket bucket,
-            HealingTaskSet tasks,
-            HealingContext context,
-            int rewritesOfNode,
-            boolean patchesOpenSegment) {
-        this.bucket = bucket;
-        this.tasks = tasks;
-        this.context = context;
-        this.rewritesOfNode = rewritesOfNode;
-        this.patchesOpenSegment = patchesOpenSegment;
-    }
 
     /** Runs the task's current stage. Throws if the task has to be retried later. */
     void run(HealingTask task) throws IOException {
