@@ -422,7 +422,8 @@ public final class Backup {
             return Optional.empty();
         }
         try (DeviceFile file = target.device().openForReading(path)) {
-            return Optional.of(manifestEntry(segment, path, Sha256.of(file), List.of()));
+            return Optional.of(
+                    SegmentCopy.of(segment.id(), path, segment.end(), Sha256.of(file), List.of()));
         }
     }
 
@@ -430,7 +431,7 @@ public final class Backup {
         SegmentId id = segment.id();
         String problem = store.describe(id.dataFile()) + " is missing";
         listener.onCorruption(problem);
-        return new SegmentCopy(id.bucketId(), id.segmentNumber(), "", 0, "", List.of(problem));
+        return SegmentCopy.of(id, "", 0, "", List.of(problem));
     }
 
     private SegmentCopy copy(StoreFiles pinned, CutSegment segment, String path)
@@ -471,19 +472,12 @@ public final class Backup {
         device.rename(temporaryPath, name);
         copiedFiles++;
         copiedBytes += length;
-        return manifestEntry(segment, name, copied.sha256(), corruptions);
+        return SegmentCopy.of(segment.id(), name, segment.end(), copied.sha256(), corruptions);
     }
 
     private List<String> verifyCopy(CutSegment segment, String path) throws IOException {
         SegmentId id = segment.id();
         return SegmentVerifier.verify(
                 target.device(), path, id, store.describe(id.dataFile()), segment.end());
-    }
-
-    private static SegmentCopy manifestEntry(
-            CutSegment segment, String path, String sha256, List<String> corruptions) {
-        SegmentId id = segment.id();
-        return new SegmentCopy(
-                id.bucketId(), id.segmentNumber(), path, segment.end(), sha256, corruptions);
     }
 }

@@ -88,7 +88,7 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
         for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             for (SegmentFile file : store.segments(bucketId)) {
                 if (file.kind() == Kind.OPEN) {
-                    tails.put(bucketId, LogEndTracker.of(store, file));
+                    tails.put(bucketId, new LogEndTracker(store, file));
                 }
             }
         }
@@ -135,7 +135,7 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
             }
             last.positions().stream()
                     .filter(position -> position.nextSequence() > 0)
-                    .map(position -> endOf(position))
+                    .map(end -> PartitionEnd.of(end.partitionId(), end.nextSequence()))
                     .forEach(partitions::add);
         }
         partitions.sort(Comparator.comparingInt(PartitionEnd::partitionId));
@@ -166,13 +166,8 @@ record BackupCut(List<CutSegment> segments, List<PartitionEnd> partitions, boole
         tails.forEach(tail -> ends.put(tail.partitionId(), tail.firstSequence()));
         return ends.entrySet().stream()
                 .filter(end -> end.getValue() > 0)
-                .map(end -> new PartitionEnd(end.getKey(), end.getValue(), end.getValue() - 1))
+                .map(end -> PartitionEnd.of(end.getKey(), end.getValue()))
                 .toList();
-    }
-
-    private static PartitionEnd endOf(Position position) {
-        return new PartitionEnd(
-                position.partitionId(), position.nextSequence(), position.nextSequence() - 1);
     }
 
     /**

@@ -31,13 +31,12 @@ public final class BackupEventCounter {
 
     /** Returns the number of sequences outside jumps; an upper bound if a segment is unreadable. */
     public long count(BackupManifest backup) {
-        Map<Integer, Long> ends = new HashMap<>();
-        backup.partitions().forEach(end -> ends.put(end.partitionId(), end.events()));
+        BackupPositions ends = new BackupPositions(backup);
         long count = 0;
         for (int bucketId = 0; bucketId < backup.store().bucketCount(); bucketId++) {
             long sequences =
                     backup.store().partitioning().partitionsOf(bucketId).stream()
-                            .mapToLong(id -> ends.getOrDefault(id, 0L))
+                            .mapToLong(ends::endSequenceOf)
                             .sum();
             count += sequences;
             try {

@@ -83,13 +83,27 @@ public record BackupManifest(
         public SegmentCopy {
             corruptions = List.copyOf(corruptions);
         }
+
+        public static SegmentCopy of(
+                SegmentId id,
+                String file,
+                long lengthBytes,
+                String sha256,
+                List<String> corruptions) {
+            return new SegmentCopy(
+                    id.bucketId(), id.segmentNumber(), file, lengthBytes, sha256, corruptions);
+        }
     }
 
     /** A partition's end and last sequence in the backup; {@code events} includes jumps. */
     public record PartitionEnd(
             @JsonProperty("partition") int partitionId,
             @JsonProperty("events") long events,
-            @JsonProperty("last_sequence") long lastSequence) {}
+            @JsonProperty("last_sequence") long lastSequence) {
+        static PartitionEnd of(int partitionId, long endSequence) {
+            return new PartitionEnd(partitionId, endSequence, endSequence - 1);
+        }
+    }
 
     public BackupManifest {
         segments = List.copyOf(segments);

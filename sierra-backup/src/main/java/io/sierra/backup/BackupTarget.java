@@ -28,16 +28,13 @@ import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -235,7 +232,7 @@ public final class BackupTarget implements AutoCloseable {
         device.createDirectories(MANIFESTS);
         device.createDirectories(SEGMENTS);
         if (!isClaimed) {
-            AtomicFile.write(device, STORE_ID, (storeId + "\n").getBytes(StandardCharsets.UTF_8));
+            AtomicFile.writeText(device, STORE_ID, storeId + "\n");
         }
     }
 
@@ -415,10 +412,9 @@ public final class BackupTarget implements AutoCloseable {
         if (!isPartial(later.id())) {
             return true;
         }
-        Map<Integer, Long> ends = new HashMap<>();
-        later.partitions().forEach(end -> ends.put(end.partitionId(), end.events()));
+        BackupPositions ends = new BackupPositions(later);
         return earlier.partitions().stream()
-                .allMatch(end -> ends.getOrDefault(end.partitionId(), 0L) >= end.events());
+                .allMatch(end -> ends.endSequenceOf(end.partitionId()) >= end.events());
     }
 
     void markLagging(String id, Set<Integer> partitionIds) throws IOException {
@@ -427,7 +423,7 @@ public final class BackupTarget implements AutoCloseable {
                     partitionIds.stream()
                             .map(partition -> partition + "\n")
                             .collect(Collectors.joining());
-            AtomicFile.write(device, laggingPath(id), text.getBytes(StandardCharsets.UTF_8));
+            AtomicFile.writeText(device, laggingPath(id), text);
         }
     }
 
@@ -447,7 +443,7 @@ public final class BackupTarget implements AutoCloseable {
     /** Records the first backup that was read after a loss, once its manifest is written. */
     public void markFirstBackupAfterLoss(Optional<UUID> loss, String id) throws IOException {
         if (loss.isPresent() && !isAfterLoss(loss.get(), id)) {
-            AtomicFile.write(device, lossPath(loss.get()), id.getBytes(StandardCharsets.UTF_8));
+            AtomicFile.writeText(device, lossPath(loss.get()), id);
         }
     }
 
@@ -596,7 +592,7 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     public String readText(String path) throws IOException {
-        return new String(AtomicFile.read(device, path), StandardCharsets.UTF_8);
+        return AtomicFile.readText(device, path);
     }
 
     /** Returns the paths of a backup's manifest and of the files that accompany it. */

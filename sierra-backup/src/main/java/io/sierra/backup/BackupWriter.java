@@ -145,7 +145,7 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
         for (int partitionId = 0; partitionId < store.partitionCount(); partitionId++) {
             long end = endSequenceOf(partitionId);
             if (end > 0) {
-                partitions.add(new PartitionEnd(partitionId, end, end - 1));
+                partitions.add(PartitionEnd.of(partitionId, end));
             }
         }
         BackupManifest manifest =

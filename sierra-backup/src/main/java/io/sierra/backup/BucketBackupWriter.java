@@ -236,14 +236,8 @@ final class BucketBackupWriter implements AutoCloseable {
     private void advancePosition(int partitionId, int digest, long logIndex, long endSequence) {
         positions.put(
                 partitionId,
-                new Position(
-                        partitionId,
-                        digest,
-                        logIndex,
-                        BucketStore.ALONE_TERM,
-                        endSequence,
-                        /* watermark= */ endSequence,
-                        /* damaged= */ false));
+                Position.committed(
+                        partitionId, digest, logIndex, BucketStore.ALONE_TERM, endSequence));
     }
 
     private Position positionOf(int partitionId) {
@@ -358,12 +352,10 @@ final class BucketBackupWriter implements AutoCloseable {
         int length = Math.toIntExact(run.lengthBytes());
         prepareFrame(length);
         FrameStamp stamp = new FrameStamp(segment, fileOffset, fileOffset, before.nextSequence());
-        if (kind == FrameKind.GONE) {
-            encoder.encodeGapMarker(FrameKind.GONE, batch, stamp, run, length);
-        } else {
+        if (kind == FrameKind.LOST) {
             recordLossInHeader(run);
-            encoder.encodeGapMarker(FrameKind.LOST, batch, stamp, run, length);
         }
+        encoder.encodeGapMarker(kind, batch, stamp, run, length);
         advancePosition(partitionId, run.digest(), logIndex, endSequence);
         fileOffset += length;
         eventCount += 1 + countOf(versions); // the number of index entries
@@ -576,13 +568,8 @@ final class BucketBackupWriter implements AutoCloseable {
             device.createDirectories(id.directory());
             device.rename(temporaryPath(), id.dataFile());
             device.syncDirectory(id.directory());
-            return new SegmentCopy(
-                    bucketId,
-                    id.segmentNumber(),
-                    id.dataFile(),
-                    lengthBytes,
-                    /* sha256= */ "",
-                    /* corruptions= */ List.of());
+            return SegmentCopy.of(
+                    id, id.dataFile(), lengthBytes, /* sha256= */ "", /* corruptions= */ List.of());
         }
         String sha256;
         try (DeviceFile written = device.openForReading(temporaryPath())) {
@@ -590,13 +577,7 @@ final class BucketBackupWriter implements AutoCloseable {
             copiedBytes += written.size();
         }
         SegmentCopy copy =
-                new SegmentCopy(
-                        bucketId,
-                        id.segmentNumber(),
-                        name,
-                        lengthBytes,
-                        sha256,
-                        /* corruptions= */ List.of());
+                SegmentCopy.of(id, name, lengthBytes, sha256, /* corruptions= */ List.of());
         // A device recognizes a packed file only by its final name.
         DeviceFile unpacked =
                 PackedSegmentFile.wrapIfPacked(device.openForReading(temporaryPath()));

@@ -87,10 +87,7 @@ public final class ColdStorageBypassDevice extends PathRemappingDevice {
             }
         }
         if (!current.equals(pairs)) {
-            AtomicFile.write(
-                    target.device(),
-                    PATH,
-                    String.join("\n", current).getBytes(StandardCharsets.UTF_8));
+            AtomicFile.writeText(target.device(), PATH, String.join("\n", current));
         }
     }
 

@@ -4,6 +4,7 @@ import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.backup.targets.ObjectChecksum;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.TombstoneSet;
+import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.meta.BackupDirectoryLayout;
@@ -19,7 +20,6 @@ import java.nio.IntBuffer;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
 
 /**
  * The hashes of the stream ids in a segment copy, which let a backup apply tombstones without
@@ -132,8 +132,6 @@ final class SegmentStreamHashSet {
 
     /** Part of the file format: another hash function needs another file name. */
     private static int hashOf(byte[] streamId) {
-        CRC32C crc = new CRC32C();
-        crc.update(streamId);
-        return (int) crc.getValue();
+        return (int) ChecksummedFile.checksumOf(streamId);
     }
 }

@@ -188,14 +188,8 @@ final class BackupSegmentScan implements LogWalk.Listener {
     }
 
     private static boolean hasExpired(FrameReader frame) {
-        boolean isFound = frame.kind() == FrameKind.GONE;
-        if (frame.kind() == FrameKind.ERASED) {
-            frame.rewindEvents();
-            while (!isFound && frame.nextEvent()) {
-                isFound = frame.isExpired();
-            }
-        }
-        return isFound;
+        return frame.kind() == FrameKind.GONE
+                || (frame.kind() == FrameKind.ERASED && frame.hasExpiredEvent());
     }
 
     /** Returns the events in all requested ranges, ordered by partition. */

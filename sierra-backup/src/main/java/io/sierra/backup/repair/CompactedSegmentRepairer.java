@@ -1,6 +1,6 @@
 package io.sierra.backup.repair;
 
-import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.erase.GoneFramePlanner;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.FrameEncoder;
@@ -16,7 +16,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -142,14 +141,12 @@ final class CompactedSegmentRepairer {
         } else if (ours.kind() == FrameKind.GONE) {
             afterGone.put(
                     partitionId,
-                    new Position(
+                    Position.committed(
                             partitionId,
                             ours.digest(),
                             ours.lastLogIndex(),
                             ours.term(),
-                            ours.endSequence(),
-                            /* watermark= */ ours.endSequence(),
-                            /* corrupted= */ false));
+                            ours.endSequence()));
         }
     }
 
@@ -213,7 +210,7 @@ final class CompactedSegmentRepairer {
                         after.nextSequence(),
                         first.chainDigest(),
                         after.digest(),
-                        lastVersionsIn(first));
+                        GoneFramePlanner.lastStreamVersionsOf(first));
         ByteBuffer bytes = ByteBuffer.allocate(first.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
         new FrameEncoder()
                 .encodeGapMarker(
@@ -228,21 +225,6 @@ final class CompactedSegmentRepairer {
                         bytes.capacity());
         return SegmentPatch.of(
                 bytes.rewind(), first.fileOffset(), SegmentPatch.Source.Generated.MARK);
-    }
-
-    /** Returns each stream's last version in an entry, since the stream may have no later event. */
-    private static List<LostEntries.Versions> lastVersionsIn(FrameReader entry) {
-        if (entry.kind() == FrameKind.GONE) {
-            return entry.lostStreamVersions();
-        }
-        Map<StreamKey, LostEntries.Versions> last = new LinkedHashMap<>();
-        entry.rewindEvents();
-        while (entry.nextEvent()) {
-            StreamKey key = StreamKey.of(entry.streamId(), entry.partitionId());
-            last.put(
-                    key, new LostEntries.Versions(key.high(), key.low(), entry.streamVersion(), 1));
-        }
-        return List.copyOf(last.values());
     }
 
     /** Returns the copy's bytes, overlaid with the segment's frames in {@link #kept}. */

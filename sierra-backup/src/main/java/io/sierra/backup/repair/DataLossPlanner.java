@@ -194,14 +194,8 @@ final class DataLossPlanner implements LogWalk.Listener {
                                 List.copyOf(since));
                 assert hasPlace : hole.range + " is too small for its frame";
                 last =
-                        new Position(
-                                id,
-                                last.digest(),
-                                entry.lastLogIndex(),
-                                last.lastTerm(),
-                                end,
-                                /* watermark= */ end,
-                                /* damaged= */ false);
+                        Position.committed(
+                                id, last.digest(), entry.lastLogIndex(), last.lastTerm(), end);
                 since.clear();
             }
         }

@@ -23,7 +23,6 @@ import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -135,10 +134,8 @@ public final class RepairExecutor {
         requireDiskSpace(space);
         device.createDirectories(saveDir);
         RepairReport report = new RepairReport(store, plan);
-        AtomicFile.write(
-                device,
-                saveDir + "/report.txt",
-                (String.join("\n", report.lines()) + "\n").getBytes(StandardCharsets.UTF_8));
+        AtomicFile.writeText(
+                device, saveDir + "/report.txt", String.join("\n", report.lines()) + "\n");
         AtomicFile.write(device, saveDir + "/report.json", report.toJson());
         if (plan.restoresMeta()) {
             saveMeta();

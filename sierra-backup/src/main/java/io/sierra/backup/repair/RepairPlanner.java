@@ -249,9 +249,7 @@ public final class RepairPlanner {
                     new SegmentRepair(lossPlan.segments.getLast().file.id(), patches.beforehand()));
         }
         patches.patches()
-                .forEach((id, list) -> {
-                    list.forEach(patch -> patched.add(id.dataFile(), patch));
-                });
+                .forEach((id, list) -> list.forEach(patch -> patched.add(id.dataFile(), patch)));
         Set<Integer> partitions = new TreeSet<>();
         losses.forEach(loss -> partitions.add(loss.loss().partitionId()));
         return partitions;

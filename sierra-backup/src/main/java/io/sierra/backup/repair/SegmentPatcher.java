@@ -318,10 +318,7 @@ final class SegmentPatcher {
     private boolean isFromOwnHistory(SegmentCopy copy) throws IOException {
         List<SegmentFile> segments = view.segments(copy.bucketId());
         for (BackupManifest manifest : newestFirst.reversed()) {
-            List<SegmentCopy> ofBucket =
-                    manifest.segments().stream()
-                            .filter(other -> other.bucketId() == copy.bucketId())
-                            .toList();
+            List<SegmentCopy> ofBucket = manifest.segmentsOf(copy.bucketId());
             if (ofBucket.contains(copy)
                     && ofBucket.size() <= segments.size()
                     && !ofBucket.getLast().file().isEmpty()) {
@@ -510,10 +507,8 @@ final class SegmentPatcher {
     private List<SegmentCopy> copiesOf(SegmentId id) {
         Map<String, SegmentCopy> copies = new LinkedHashMap<>();
         for (BackupManifest manifest : newestFirst) {
-            for (SegmentCopy copy : manifest.segments()) {
-                if (copy.bucketId() == id.bucketId()
-                        && copy.segmentNumber() == id.segmentNumber()
-                        && copy.corruptions().isEmpty()) {
+            for (SegmentCopy copy : manifest.segmentsOf(id.bucketId())) {
+                if (copy.segmentNumber() == id.segmentNumber() && copy.corruptions().isEmpty()) {
                     copies.putIfAbsent(copy.file(), copy);
                 }
             }

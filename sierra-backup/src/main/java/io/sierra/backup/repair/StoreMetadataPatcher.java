@@ -135,10 +135,8 @@ public final class StoreMetadataPatcher {
         Set<String> features = new TreeSet<>();
         StoreFiles store = StoreFiles.of(device, backup.store());
         for (int bucketId = 0; bucketId < backup.store().bucketCount(); bucketId++) {
-            int id = bucketId;
             int firstNew =
-                    backup.segments().stream()
-                            .filter(copy -> copy.bucketId() == id)
+                    backup.segmentsOf(bucketId).stream()
                             .mapToInt(SegmentCopy::segmentNumber)
                             .max()
                             .orElse(0);
@@ -239,12 +237,7 @@ public final class StoreMetadataPatcher {
 
     private void requireAllOf(BackupManifest newest) throws IOException {
         for (SegmentCopy copy : newest.segments()) {
-            String path =
-                    new SegmentId(
-                                    copy.bucketId(),
-                                    copy.segmentNumber(),
-                                    SegmentId.saltOf(newest.storeId()))
-                            .dataFile();
+            String path = newest.segmentIdOf(copy).dataFile();
             if (lengthOf(path) < copy.lengthBytes()) {
                 throw new IOException(
                         "%s is missing, and %s is shorter than in backup %s, which indicates an interrupted restore: restore again into another directory"

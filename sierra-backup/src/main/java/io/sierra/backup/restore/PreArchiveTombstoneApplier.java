@@ -101,9 +101,8 @@ public final class PreArchiveTombstoneApplier implements ColdStorageMover.Eraser
             scan();
         }
         SegmentCopy local =
-                new SegmentCopy(
-                        segment.bucketId(),
-                        segment.segmentNumber(),
+                SegmentCopy.of(
+                        segment,
                         segment.dataFile(),
                         SegmentHeader.read(device, segment.next(), backup.storeId())
                                 .previousDataEnd(),

@@ -54,14 +54,11 @@ record RestoreCleanup(Device device, Set<String> kept, Set<String> untouched) {
 
     private void deleteColdFiles(int bucketId) throws IOException {
         Set<Integer> unlinked = ColdFiles.segmentsWithUnlinkedCopies(device, bucketId);
-        for (String name : device.list(SegmentId.segmentsDirectory(bucketId))) {
-            int number = SegmentId.parseDirectoryName(name);
-            if (number >= 0) {
-                SegmentId segment =
-                        new SegmentId(bucketId, number, 0); // paths do not depend on the salt
-                if (!untouched.contains(segment.directory()) || unlinked.contains(number)) {
-                    ColdFiles.delete(device, segment, kept.contains(segment.dataFile()));
-                }
+        for (int number : SegmentId.numbersIn(device, SegmentId.segmentsDirectory(bucketId))) {
+            SegmentId segment =
+                    new SegmentId(bucketId, number, 0); // paths do not depend on the salt
+            if (!untouched.contains(segment.directory()) || unlinked.contains(number)) {
+                ColdFiles.delete(device, segment, kept.contains(segment.dataFile()));
             }
         }
     }

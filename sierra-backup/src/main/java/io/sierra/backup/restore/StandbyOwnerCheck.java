@@ -33,12 +33,10 @@ final class StandbyOwnerCheck {
     /** Starts with the newest segments, which are not in cold storage. */
     private static Optional<SegmentHeader> anyHeader(Device device) throws IOException {
         for (int id = 0; device.exists(SegmentId.bucketDirectory(id)); id++) {
-            for (String name : device.list(SegmentId.segmentsDirectory(id)).reversed()) {
-                int number = SegmentId.parseDirectoryName(name);
+            String segments = SegmentId.segmentsDirectory(id);
+            for (int number : SegmentId.numbersIn(device, segments).reversed()) {
                 Optional<SegmentHeader> header =
-                        number < 0
-                                ? Optional.empty()
-                                : headerOf(device, new SegmentId(id, number, /* storeSalt= */ 0));
+                        headerOf(device, new SegmentId(id, number, /* storeSalt= */ 0));
                 if (header.isPresent()) {
                     return header;
                 }

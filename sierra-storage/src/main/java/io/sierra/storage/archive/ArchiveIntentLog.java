@@ -4,7 +4,6 @@ import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,8 +55,7 @@ public final class ArchiveIntentLog {
 
     static void add(Device device, SegmentId segment, ArchivedSegmentFile file) throws IOException {
         device.createDirectories(directoryOf(segment.bucketId()));
-        AtomicFile.write(
-                device, pathOf(segment, file), file.target().getBytes(StandardCharsets.UTF_8));
+        AtomicFile.writeText(device, pathOf(segment, file), file.target());
     }
 
     static void remove(Device device, SegmentId segment, ArchivedSegmentFile file)
@@ -95,9 +93,7 @@ public final class ArchiveIntentLog {
     }
 
     private static ArchivedSegmentFile readNote(Device device, String path) throws IOException {
-        ArchivedSegmentFile file =
-                new ArchivedSegmentFile(
-                        new String(AtomicFile.read(device, path), StandardCharsets.UTF_8));
+        ArchivedSegmentFile file = new ArchivedSegmentFile(AtomicFile.readText(device, path));
         if (!path.endsWith(suffixOf(file))) {
             throw new IOException(
                     device.describe(path)

@@ -83,9 +83,7 @@ final class ArchiveOwnershipGuard {
         if (!directory.exists(ArchiveOwnerFile.NAME)) {
             return null;
         }
-        String text =
-                new String(
-                        AtomicFile.read(directory, ArchiveOwnerFile.NAME), StandardCharsets.UTF_8);
+        String text = AtomicFile.readText(directory, ArchiveOwnerFile.NAME);
         return text.endsWith("\n") && text.indexOf(0) < 0 ? text : null;
     }
 

@@ -5,7 +5,6 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.CloneId;
 import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -32,7 +31,7 @@ public final class RestoreDrillArchiveGuard {
     }
 
     public static void markAsDrill(Device store, Instant recoveryPoint) throws IOException {
-        AtomicFile.write(store, MARKER, (recoveryPoint + "\n").getBytes(StandardCharsets.UTF_8));
+        AtomicFile.writeText(store, MARKER, recoveryPoint + "\n");
     }
 
     public static void removeDrillMarker(Device store) throws IOException {

@@ -1,7 +1,5 @@
 package io.sierra.storage.bucket;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -70,12 +68,12 @@ final class DataLossMarkerFiles {
             if (firstReplaced < endReplaced) {
                 String earlier =
                         device.exists(replacedPath)
-                                ? new String(AtomicFile.read(device, replacedPath), UTF_8)
+                                ? AtomicFile.readText(device, replacedPath)
                                 : "";
                 String line =
                         "partition %d: sequences %d to %d%n"
                                 .formatted(partitionId, firstReplaced, endReplaced - 1);
-                AtomicFile.write(device, replacedPath, (earlier + line).getBytes(UTF_8));
+                AtomicFile.writeText(device, replacedPath, earlier + line);
             }
             return true;
         } catch (IOException e) {

@@ -25,18 +25,14 @@ public final class LogEndTracker {
 
     private LogEnd.PositionTracker tracker = new LogEnd.PositionTracker(null);
 
-    private LogEndTracker(StoreFiles files, SegmentFile open) throws IOException {
+    /** Reads a bucket's {@linkplain SegmentFile.Kind#OPEN open} segment to its end. */
+    public LogEndTracker(StoreFiles files, SegmentFile open) throws IOException {
         this.files = files;
         this.segment = open.id();
         try (FrameWalk frames = files.walkFrames(open, _ -> {})) {
             tracker.walk.replayAll(frames);
             this.end = tracker.endAt(frames.fileOffset());
         }
-    }
-
-    /** Reads a bucket's {@linkplain SegmentFile.Kind#OPEN open} segment to its end. */
-    public static LogEndTracker of(StoreFiles files, SegmentFile open) throws IOException {
-        return new LogEndTracker(files, open);
     }
 
     /** Returns true if the log ended in this segment at the last poll. */

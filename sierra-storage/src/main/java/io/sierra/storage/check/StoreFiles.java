@@ -31,10 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.LongConsumer;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,10 +110,7 @@ public final class StoreFiles implements AutoCloseable {
 
     /** Returns the partition ids of a bucket in ascending order. */
     public List<Integer> partitionIds(int bucketId) {
-        return IntStream.range(0, meta.partitionCount())
-                .filter(id -> partitioning().bucketOf(id) == bucketId)
-                .boxed()
-                .toList();
+        return partitioning().partitionsOf(bucketId);
     }
 
     /** Returns the data directory, to which all paths are relative. */
@@ -147,7 +141,7 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     private List<SegmentFile> segments(int bucketId, boolean readsArchive) throws IOException {
-        SortedSet<Integer> numbers = segmentNumbers(bucketId);
+        List<Integer> numbers = segmentNumbers(bucketId);
         if (numbers.isEmpty() && new BucketDirectorySwap(device, bucketId).isIncomplete()) {
             throw new IOException(
                     "the compaction of bucket %d is incomplete: start the server, and then repeat the command"
@@ -162,7 +156,7 @@ public final class StoreFiles implements AutoCloseable {
                             /* lengthBytes= */ 0,
                             List.of()));
         }
-        int count = numbers.isEmpty() ? 0 : numbers.last() + 1;
+        int count = numbers.isEmpty() ? 0 : numbers.getLast() + 1;
         if (isIndexed(bucketId, count - 1)) {
             count++; // the successor's directory is lost, or was just created
         }
@@ -203,15 +197,8 @@ public final class StoreFiles implements AutoCloseable {
         return new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(meta.storeId()));
     }
 
-    private SortedSet<Integer> segmentNumbers(int bucketId) throws IOException {
-        SortedSet<Integer> numbers = new TreeSet<>();
-        for (String name : device.list(SegmentId.segmentsDirectory(bucketId))) {
-            int number = SegmentId.parseDirectoryName(name);
-            if (number >= 0) {
-                numbers.add(number);
-            }
-        }
-        return numbers;
+    private List<Integer> segmentNumbers(int bucketId) throws IOException {
+        return SegmentId.numbersIn(device, SegmentId.segmentsDirectory(bucketId));
     }
 
     private SegmentFile describeUnlessArchived(SegmentId id, SegmentFile next) throws IOException {

@@ -1,7 +1,5 @@
 package io.sierra.storage.clone;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.storage.bucket.BucketDirectorySwap;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.AtomicFile;
@@ -31,7 +29,7 @@ public record CloneInstaller(CloneSource source, String clockState) {
 
     /** Returns a donor's {@link #clockState}. */
     public static String readClockState(Device device) throws IOException {
-        return device.exists(CLOCK) ? new String(AtomicFile.read(device, CLOCK), UTF_8) : "";
+        return device.exists(CLOCK) ? AtomicFile.readText(device, CLOCK) : "";
     }
 
     /**
@@ -71,7 +69,7 @@ public record CloneInstaller(CloneSource source, String clockState) {
                                 .listedFeatures())
                 .write(device);
         if (!clockState.isEmpty()) {
-            AtomicFile.write(device, CLOCK, clockState.getBytes(UTF_8));
+            AtomicFile.writeText(device, CLOCK, clockState);
         }
         device.rename(
                 CloneStagingDirectory.PATH + "/" + CloneStagingDirectory.BUCKETS,

@@ -1,7 +1,5 @@
 package io.sierra.storage.clone;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.storage.bucket.BucketDirectorySwap;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
@@ -42,7 +40,7 @@ public record CloneStagingDirectory(Device device) {
     /** Returns the origin of the received files, or null if no donor has been chosen. */
     public @Nullable CloneSource source() throws IOException {
         return contents().exists(SOURCE)
-                ? CloneSource.decode(new String(AtomicFile.read(contents(), SOURCE), UTF_8))
+                ? CloneSource.decode(AtomicFile.readText(contents(), SOURCE))
                 : null;
     }
 
@@ -51,7 +49,7 @@ public record CloneStagingDirectory(Device device) {
         seed().reclaim();
         if (!source.equals(source())) {
             deleteFiles();
-            AtomicFile.write(contents(), SOURCE, source.encode().getBytes(UTF_8));
+            AtomicFile.writeText(contents(), SOURCE, source.encode());
         }
     }
 

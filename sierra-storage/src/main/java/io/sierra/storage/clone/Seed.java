@@ -76,7 +76,7 @@ public record Seed(Device device) {
     private void settleColdFiles(int bucketId) throws IOException {
         Set<Integer> unlinked = ColdFiles.segmentsWithUnlinkedCopies(device, bucketId);
         boolean isOwner = false;
-        for (int number : numbersIn(SegmentId.segmentsDirectory(bucketId))) {
+        for (int number : SegmentId.numbersIn(device, SegmentId.segmentsDirectory(bucketId))) {
             SegmentId segment = segment(bucketId, number);
             boolean isCold = device.linkTarget(segment.dataFile()).isPresent();
             if (unlinked.contains(number) || (isCold && !isOwner)) {
@@ -182,7 +182,8 @@ public record Seed(Device device) {
     /** Undoes the moves of an installation that did not commit. */
     void reclaim() throws IOException {
         for (int id = 0; id < bucketCount(); id++) {
-            for (int number : numbersIn(inClone(SegmentId.segmentsDirectory(id)))) {
+            for (int number :
+                    SegmentId.numbersIn(device, inClone(SegmentId.segmentsDirectory(id)))) {
                 SegmentId segment = segment(id, number);
                 if (device.exists(pathOfRecord(segment))
                         && !device.exists(inSeed(segment.directory()))) {
@@ -239,15 +240,8 @@ public record Seed(Device device) {
     }
 
     private List<SegmentId> segmentsOf(int bucketId) throws IOException {
-        return numbersIn(inSeed(SegmentId.segmentsDirectory(bucketId))).stream()
+        return SegmentId.numbersIn(device, inSeed(SegmentId.segmentsDirectory(bucketId))).stream()
                 .map(number -> segment(bucketId, number))
-                .toList();
-    }
-
-    private List<Integer> numbersIn(String directory) throws IOException {
-        return device.list(directory).stream()
-                .map(SegmentId::parseDirectoryName)
-                .filter(number -> number >= 0)
                 .toList();
     }
 

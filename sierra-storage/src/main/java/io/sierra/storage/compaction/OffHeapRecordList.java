@@ -1,5 +1,6 @@
 package io.sierra.storage.compaction;
 
+import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MappedPageGuard;
@@ -11,7 +12,6 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -147,9 +147,7 @@ final class OffHeapRecordList implements AutoCloseable {
     }
 
     private static int checksumOf(long address, byte[] contents) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(contents);
-        return (int) checksum.getValue() ^ Long.hashCode(address);
+        return (int) ChecksummedFile.checksumOf(contents) ^ Long.hashCode(address);
     }
 
     /** Frees the memory and the disk space. */

@@ -17,13 +17,9 @@ public final class FailFastThreadGroup {
             threads.add(
                     Thread.ofPlatform()
                             .name(name + "-" + threads.size())
-                            .uncaughtExceptionHandler(FailFastThreadGroup::logAndHalt)
+                            .uncaughtExceptionHandler((_, bug) -> logAndHalt(bug))
                             .start(owner));
         }
-    }
-
-    private static void logAndHalt(Thread thread, Throwable bug) {
-        logAndHalt(bug);
     }
 
     /** Logs an unexpected error on a state-owning thread and halts the process. */

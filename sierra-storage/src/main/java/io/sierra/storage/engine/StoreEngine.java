@@ -73,7 +73,6 @@ public final class StoreEngine implements AutoCloseable {
     private final MappingCache mappings;
     private final BackgroundExecutors background;
     private final InstantSource clock;
-    private final long eraseDelayMillis;
     private final List<Bucket> buckets = new ArrayList<>();
     private final ReadCacheBudget readCacheBudget = new ReadCacheBudget();
     private final StoreReader reader;
@@ -114,7 +113,6 @@ public final class StoreEngine implements AutoCloseable {
         this.device = device;
         this.clock = environment.clock();
         this.background = environment.background();
-        this.eraseDelayMillis = options.eraseDelayMillis();
         this.partitioning = options.partitioning();
         StoreMetadata meta = StoreMetadata.openOrCreate(device, options);
         this.format = new FeatureSet(meta.features(), meta.partitionKeyRule());
@@ -340,11 +338,6 @@ public final class StoreEngine implements AutoCloseable {
      */
     public StoreMetadata metadata() throws IOException {
         return StoreMetadata.read(device);
-    }
-
-    /** Returns the delay between a tombstone and the compaction that applies it. */
-    public long eraseDelayMillis() {
-        return eraseDelayMillis;
     }
 
     /** Returns the format features that a release must support to open this store. */

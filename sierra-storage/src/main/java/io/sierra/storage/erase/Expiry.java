@@ -1,6 +1,5 @@
 package io.sierra.storage.erase;
 
-import io.sierra.protocol.id.SnapshotStreams;
 import java.util.List;
 
 /**
@@ -8,9 +7,6 @@ import java.util.List;
  * are always the oldest of their stream, so readers can search for the first remaining event.
  */
 public sealed interface Expiry {
-    /** Suffix that turns a stream's name into the name of its snapshot stream. */
-    String SNAPSHOTS_SUFFIX = SnapshotStreams.SUFFIX;
-
     /**
      * Expiry of the oldest events of one stream.
      *

@@ -24,14 +24,12 @@ final class HashChainFragment {
     }
 
     static Position positionAfter(FrameReader entry) {
-        return new Position(
+        return Position.committed(
                 entry.partitionId(),
                 entry.digest(),
                 entry.lastLogIndex(),
                 entry.term(),
-                entry.endSequence(),
-                /* watermark= */ entry.endSequence(),
-                /* damaged= */ false);
+                entry.endSequence());
     }
 
     /**

@@ -71,7 +71,7 @@ final class HealingStateFile {
     HealingStateFile(HealableBucket bucket) throws IOException {
         device = bucket.device();
         clock = bucket.files().clock();
-        path = pathIn(bucket);
+        path = pathIn(bucket.store().bucketId());
         Contents stored = read(device, path, bucket.partitionIds());
         if (stored != null) {
             contents = stored;
@@ -107,10 +107,6 @@ final class HealingStateFile {
         }
     }
 
-    private static String pathIn(HealableBucket bucket) {
-        return pathIn(bucket.store().bucketId());
-    }
-
     private static String pathIn(int bucketId) {
         return SegmentId.bucketDirectory(bucketId) + "/healing.json";
     }
@@ -135,9 +131,10 @@ final class HealingStateFile {
 
     /** Reads the file without repairing it. Any thread. */
     static boolean hasUnfinishedSegments(HealableBucket bucket) throws IOException {
-        return bucket.device().exists(pathIn(bucket))
+        String path = pathIn(bucket.store().bucketId());
+        return bucket.device().exists(path)
                 && !Json.MAPPER
-                        .readTree(ChecksummedFile.read(bucket.device(), pathIn(bucket)))
+                        .readTree(ChecksummedFile.read(bucket.device(), path))
                         .path("segments")
                         .isEmpty();
     }

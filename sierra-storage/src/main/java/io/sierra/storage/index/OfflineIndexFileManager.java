@@ -55,10 +55,8 @@ public final class OfflineIndexFileManager {
 
     /** Deletes the index files of all parts, so that the next startup scans their frames. */
     public static void deletePartIndexes(Device device, String bucketDirectory) throws IOException {
-        for (String name : device.list(bucketDirectory + "/segments")) {
-            int segment = SegmentId.parseDirectoryName(name);
-            if (segment >= 0)
-                new RecoveryBookmarkFiles(device, bucketDirectory, segment).deleteParts();
+        for (int segment : SegmentId.numbersIn(device, bucketDirectory + "/segments")) {
+            new RecoveryBookmarkFiles(device, bucketDirectory, segment).deleteParts();
         }
     }
 

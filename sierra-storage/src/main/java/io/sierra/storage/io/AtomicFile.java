@@ -2,6 +2,7 @@ package io.sierra.storage.io;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /** Reads and atomically writes small files: after a crash, a file is complete or absent. */
 public final class AtomicFile {
@@ -30,6 +31,10 @@ public final class AtomicFile {
         device.syncDirectory(DevicePath.parent(path));
     }
 
+    public static void writeText(Device device, String path, String text) throws IOException {
+        write(device, path, text.getBytes(StandardCharsets.UTF_8));
+    }
+
     private static void deleteAfterFailure(IOException failure, Device device, String path) {
         try {
             device.delete(path);
@@ -44,5 +49,9 @@ public final class AtomicFile {
             file.read(ByteBuffer.wrap(contents), 0);
             return contents;
         }
+    }
+
+    public static String readText(Device device, String path) throws IOException {
+        return new String(read(device, path), StandardCharsets.UTF_8);
     }
 }

@@ -71,7 +71,7 @@ public final class FileAccess {
     }
 
     private static FileAttribute<?>[] modeOfNew(Path path, String mode) {
-        return hasModes(path)
+        return isUnix(path)
                 ? new FileAttribute<?>[] {
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))
                 }
@@ -120,7 +120,7 @@ public final class FileAccess {
      */
     public static void restrictAccess(Path path) {
         try {
-            if (hasModes(path) && !Files.isSymbolicLink(path)) {
+            if (isUnix(path) && !Files.isSymbolicLink(path)) {
                 int mode = (int) Files.getAttribute(path, MODE);
                 if ((mode & OTHERS) != 0) {
                     // NOFOLLOW_LINKS would open and close the file, which releases its lock.
@@ -147,7 +147,8 @@ public final class FileAccess {
         }
     }
 
-    private static boolean hasModes(Path path) {
+    /** Returns true if the file system has modes, owners and inode numbers. */
+    static boolean isUnix(Path path) {
         return path.getFileSystem().supportedFileAttributeViews().contains("unix");
     }
 }

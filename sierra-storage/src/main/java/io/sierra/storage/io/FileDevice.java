@@ -318,7 +318,7 @@ public final class FileDevice implements Device {
         Path found = resolveDirectory(path);
         BasicFileAttributes attributes = Files.readAttributes(found, BasicFileAttributes.class);
         boolean lacksBirthTime = attributes.creationTime().equals(attributes.lastModifiedTime());
-        if (lacksBirthTime && hasInodes(found)) {
+        if (lacksBirthTime && FileAccess.isUnix(found)) {
             return identity.startsWith(identityBeforeTime(path));
         }
         return identity.equals(directoryIdentityOf(path));
@@ -329,7 +329,9 @@ public final class FileDevice implements Device {
         return "%s, inode %s, made at "
                 .formatted(
                         describe(path),
-                        hasInodes(found) ? Files.getAttribute(found, "unix:ino") : "unknown");
+                        FileAccess.isUnix(found)
+                                ? Files.getAttribute(found, "unix:ino")
+                                : "unknown");
     }
 
     /** Combines the inode, the length and the modification time. */
@@ -339,15 +341,11 @@ public final class FileDevice implements Device {
         BasicFileAttributes attributes =
                 Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
         long inode =
-                hasInodes(file)
+                FileAccess.isUnix(file)
                         ? (Long) Files.getAttribute(file, "unix:ino", LinkOption.NOFOLLOW_LINKS)
                         : 0;
         return (inode * VERSION_FACTOR + attributes.size()) * VERSION_FACTOR
                 + attributes.lastModifiedTime().to(TimeUnit.NANOSECONDS);
-    }
-
-    private static boolean hasInodes(Path path) {
-        return path.getFileSystem().supportedFileAttributeViews().contains("unix");
     }
 
     @Override

@@ -35,7 +35,7 @@ public final class FileOwnership {
 
     /** Sets the owner of a new file, directory or link, if root has created it. */
     public static void assignOwner(Path created) {
-        if (!created.getFileSystem().supportedFileAttributeViews().contains("unix")) {
+        if (!FileAccess.isUnix(created)) {
             return;
         }
         try {

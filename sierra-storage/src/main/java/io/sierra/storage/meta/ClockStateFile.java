@@ -59,7 +59,7 @@ public record ClockStateFile(
         if (!device.exists(PATH)) {
             return initial(bucketCount);
         }
-        String text = new String(AtomicFile.read(device, PATH), UTF_8);
+        String text = AtomicFile.readText(device, PATH);
         List<String> lines = verified(text, bucketCount).lines().toList();
         String[] look = wordsOf(lines.isEmpty() ? "" : lines.getFirst(), "look");
         List<UntrustedRange> untrusted = new ArrayList<>();
@@ -124,7 +124,7 @@ public record ClockStateFile(
             text.append("\ndoubt ").append(doubt.confirmedMillis);
             text.append(' ').append(textOf(doubt.first)).append(' ').append(textOf(doubt.end));
         }
-        AtomicFile.write(device, PATH, withChecksum(text + "\n", segments.size()).getBytes(UTF_8));
+        AtomicFile.writeText(device, PATH, withChecksum(text + "\n", segments.size()));
     }
 
     private static String textOf(List<Integer> numbers) {

@@ -3,7 +3,6 @@ package io.sierra.storage.meta;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 
 /**
  * Distinguishes <i>siblings</i>: data directories that share a store id because a node has cloned
@@ -42,14 +41,12 @@ public record CloneId(String text) {
     }
 
     private static CloneId read(Device device, String path) throws IOException {
-        return device.exists(path)
-                ? new CloneId(new String(AtomicFile.read(device, path), StandardCharsets.UTF_8))
-                : NONE;
+        return device.exists(path) ? new CloneId(AtomicFile.readText(device, path)) : NONE;
     }
 
     private void write(Device device, String path) throws IOException {
         if (!text.isEmpty()) {
-            AtomicFile.write(device, path, text.getBytes(StandardCharsets.UTF_8));
+            AtomicFile.writeText(device, path, text);
         } else if (device.exists(path)) {
             device.delete(path);
         }

@@ -3,7 +3,6 @@ package io.sierra.storage.meta;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -47,8 +46,7 @@ public enum HistoryIdFile {
     }
 
     public void create(Device store) throws IOException {
-        AtomicFile.write(
-                store, fileName, (UUID.randomUUID() + "\n").getBytes(StandardCharsets.UTF_8));
+        AtomicFile.writeText(store, fileName, UUID.randomUUID() + "\n");
     }
 
     /** Returns empty if the file does not exist. */

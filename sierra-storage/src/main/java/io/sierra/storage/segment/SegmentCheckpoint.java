@@ -31,16 +31,27 @@ public final class SegmentCheckpoint {
             long nextSequence,
             long watermark,
             boolean corrupted) {
+        /** Returns a position whose entries are all committed. */
+        public static Position committed(
+                int partitionId, int digest, long logIndex, long term, long endSequence) {
+            return new Position(
+                    partitionId,
+                    digest,
+                    logIndex,
+                    term,
+                    endSequence,
+                    endSequence,
+                    /* corrupted= */ false);
+        }
+
         /** Derives the position before an entry from that entry; the term is an upper bound. */
         public static Position before(FrameReader entry) {
-            return new Position(
+            return Position.committed(
                     entry.partitionId(),
                     entry.chainDigest(),
                     entry.logIndex() - 1,
                     entry.term(),
-                    entry.firstSequence(),
-                    /* watermark= */ entry.firstSequence(),
-                    /* corrupted= */ false);
+                    entry.firstSequence());
         }
 
         /** Returns the position of an empty partition, which no checkpoint lists. */

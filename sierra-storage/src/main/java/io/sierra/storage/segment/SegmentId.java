@@ -1,5 +1,8 @@
 package io.sierra.storage.segment;
 
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -41,6 +44,15 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
     /** Returns the directory that holds one subdirectory for each of a bucket's segments. */
     public static String segmentsDirectory(int bucketId) {
         return bucketDirectory(bucketId) + "/segments";
+    }
+
+    /** Returns the numbers of the segments in a directory of segments, in ascending order. */
+    public static List<Integer> numbersIn(Device device, String directory) throws IOException {
+        return device.list(directory).stream()
+                .map(SegmentId::parseDirectoryName)
+                .filter(number -> number >= 0)
+                .sorted()
+                .toList();
     }
 
     /**
