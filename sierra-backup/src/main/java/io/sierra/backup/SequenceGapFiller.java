@@ -1,5 +1,6 @@
 package io.sierra.backup;
 
+import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.LostEventRange;
@@ -33,10 +34,6 @@ final class SequenceGapFiller implements EventBackup.Receiver {
         IOException divergedError(LostEventRange jump);
     }
 
-    private interface ListenerCall {
-        void run() throws IOException;
-    }
-
     private final EventBackup.Source source;
     private final int partitionId;
     private final Listener listener;
@@ -44,7 +41,7 @@ final class SequenceGapFiller implements EventBackup.Receiver {
     private long bufferedBytes;
 
     /** The events and inner gaps of a transaction, until all its gaps are explained. */
-    private final List<ListenerCall> held = new ArrayList<>();
+    private final List<IoRunnable> held = new ArrayList<>();
 
     /** The first sequence that was not forwarded yet. */
     private long next;
@@ -88,7 +85,7 @@ final class SequenceGapFiller implements EventBackup.Receiver {
             held.add(() -> listener.onEvent(event));
             next++;
             if (i + 1 == buffered.size() || !shareTransaction(event, buffered.get(i + 1))) {
-                for (ListenerCall call : held) {
+                for (IoRunnable call : held) {
                     call.run();
                 }
                 held.clear();
@@ -126,7 +123,7 @@ final class SequenceGapFiller implements EventBackup.Receiver {
         return found.size();
     }
 
-    private void forward(ListenerCall gap) throws IOException {
+    private void forward(IoRunnable gap) throws IOException {
         if (held.isEmpty()) {
             gap.run();
         } else {

@@ -2,6 +2,7 @@ package io.sierra.backup.restore;
 
 import io.sierra.backup.BackupTarget;
 import io.sierra.backup.targets.ObjectStoreDevice;
+import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.resources.HeapBudgetPlan;
 import java.io.IOException;
 import java.util.concurrent.BlockingQueue;
@@ -34,15 +35,11 @@ public final class RestoreWorkers implements AutoCloseable {
 
     private final ExecutorService downloads;
     private final ExecutorService indexers = pool("sierra-restore-index-", indexThreads);
-    private final BlockingQueue<Completion> completions = new LinkedBlockingQueue<>();
+    private final BlockingQueue<IoRunnable> completions = new LinkedBlockingQueue<>();
     private int unfinished;
 
     interface Task<T> {
         T run() throws IOException;
-    }
-
-    private interface Completion {
-        void handle() throws IOException;
     }
 
     /** Copies few local files at a time, so that each is still cached when its indexing starts. */
@@ -80,10 +77,10 @@ public final class RestoreWorkers implements AutoCloseable {
     private <T> void submit(Executor pool, Task<T> task, Consumer<T> onResult) {
         unfinished++;
         pool.execute(() -> {
-            Completion completion = run(task, onResult);
+            IoRunnable completion = run(task, onResult);
             completions.add(() -> {
                 unfinished--;
-                completion.handle();
+                completion.run();
             });
         });
     }
@@ -93,7 +90,7 @@ public final class RestoreWorkers implements AutoCloseable {
         completions.add(action::run);
     }
 
-    private <T> Completion run(Task<T> task, Consumer<T> onResult) {
+    private <T> IoRunnable run(Task<T> task, Consumer<T> onResult) {
         try {
             requireOpen();
             T result = task.run();
@@ -119,7 +116,7 @@ public final class RestoreWorkers implements AutoCloseable {
         try {
             int before = unfinished;
             while (unfinished == before) {
-                completions.take().handle();
+                completions.take().run();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,15 +108,11 @@ record SafeStreamTrimLimit(long beforeVersion, String reason) {
         return best;
     }
 
-    private interface SnapshotVisitor {
-        void visit(long version, @Nullable Header header);
-    }
-
     private static void scan(
             RestoredStreamId stream,
             @Nullable StreamId snapshots,
             EventReader reader,
-            SnapshotVisitor visitor)
+            BiConsumer<Long, @Nullable Header> visitor)
             throws IOException {
         if (snapshots == null) {
             return;
@@ -129,7 +126,7 @@ record SafeStreamTrimLimit(long beforeVersion, String reason) {
                         /* count= */ Long.MAX_VALUE,
                         reader.watermark(stream.partitionId()),
                         event -> {
-                            visitor.visit(
+                            visitor.accept(
                                     event.streamVersion(),
                                     SnapshotStreamNaming.parseHeader(metadataOf(event)));
                             return true;

@@ -12,6 +12,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.read.CheckpointStreamNaming;
 import io.sierra.storage.read.DeadlineStreamContentKind;
 import io.sierra.storage.read.EventReader;
@@ -49,10 +50,6 @@ public final class TombstoneReplayer {
     static final String NOT_ERASED =
             "; WARNING: a later erasure did not cover the trimmed events; repeat EERASE if you"
                     + " meant to erase the whole stream";
-
-    private interface Step {
-        void run() throws IOException;
-    }
 
     /** The later trims of a stream, each as the first version that it kept. */
     private static final class StreamTrims {
@@ -93,7 +90,7 @@ public final class TombstoneReplayer {
         backup.partitions().forEach(end -> ends[end.partitionId()] = end.lastSequence() + 1);
     }
 
-    private void forEachShard(Step step) throws IOException {
+    private void forEachShard(IoRunnable step) throws IOException {
         int shards = spool.shards();
         for (int shard = 0; shard < shards; shard++) {
             trims.clear();
@@ -106,7 +103,7 @@ public final class TombstoneReplayer {
     }
 
     /** Runs a step that may write tombstones, and waits until reads see these tombstones. */
-    private void forEachShard(EventStore store, Step step) throws IOException {
+    private void forEachShard(EventStore store, IoRunnable step) throws IOException {
         forEachShard(() -> {
             dropDeadlineTombstones(store);
             step.run();

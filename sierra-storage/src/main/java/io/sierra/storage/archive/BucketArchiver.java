@@ -3,6 +3,7 @@ package io.sierra.storage.archive;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.write.BucketFiles;
@@ -318,17 +319,13 @@ public final class BucketArchiver {
         hasReplaced.set(true);
     }
 
-    private interface DirectoryChange {
-        void apply() throws IOException;
-    }
-
     /** Modifies the data directory, unless the store was closed while cold storage was hanging. */
-    private synchronized void change(DirectoryChange change) throws IOException {
+    private synchronized void change(IoRunnable change) throws IOException {
         if (closed) {
             throw new IOException("the store is closed");
         }
         device.requireLockHeld();
-        change.apply();
+        change.run();
     }
 
     /**

@@ -7,6 +7,7 @@ import io.sierra.storage.compaction.TombstonedEventLocator;
 import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.log.PartitionLog;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.LostEntries;
@@ -42,11 +43,6 @@ public final class HealableBucket {
 
     /** The open segment, and the end of its written frames. */
     public record OpenSegment(int number, long dataEnd) {}
-
-    /** Work that needs a segment's file to stay in place. */
-    public interface LockedWork {
-        void run() throws IOException;
-    }
 
     private HealableBucket(Bucket bucket, BucketStore store) {
         this.bucket = bucket;
@@ -226,7 +222,7 @@ public final class HealableBucket {
     }
 
     /** Keeps compaction, compression and cold storage away from a segment during the work. */
-    public void withSegmentLock(int number, BooleanSupplier isCancelled, LockedWork work)
+    public void withSegmentLock(int number, BooleanSupplier isCancelled, IoRunnable work)
             throws IOException {
         try (BucketArchiver.SegmentLock _ = store.archiver().lockSegment(number, isCancelled)) {
             work.run();

@@ -6,6 +6,7 @@ import io.sierra.storage.archive.ArchiveIntentLog;
 import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.CorruptFileException;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.meta.ClockStateFile;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.segment.SegmentId;
@@ -21,11 +22,6 @@ public final class MetadataFileCheck {
     private final StoreFiles files;
     private final Device device;
     private final StoreCheckListener listener;
-
-    /** Reads a file, and throws an exception with advice if the file is corrupt. */
-    public interface Reader {
-        void read() throws IOException;
-    }
 
     public MetadataFileCheck(StoreFiles files, StoreCheckListener listener) {
         this.files = files;
@@ -64,10 +60,13 @@ public final class MetadataFileCheck {
         check(path, () -> read(path, "the server ignores the file, and you can delete it"));
     }
 
-    /** Reports the reader's failure as a finding about the given file or directory. */
-    public void check(String path, Reader reader) {
+    /**
+     * Reports the reader's failure as a finding about the given file or directory. The exception
+     * should have advice for a corrupt file.
+     */
+    public void check(String path, IoRunnable reader) {
         try {
-            reader.read();
+            reader.run();
         } catch (NoSuchFileException _) {
             // The file is optional, or a running server has just deleted it.
         } catch (IOException e) {

@@ -16,6 +16,7 @@ import io.sierra.storage.concurrent.PeriodicTask;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.read.SegmentTimeRanges;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -107,10 +108,6 @@ public final class Archiver implements AutoCloseable {
         boolean isPending() {
             return bucket.archiver().hasPendingMove(segment.segmentNumber());
         }
-    }
-
-    private interface ArchiveCall {
-        void run() throws IOException;
     }
 
     /**
@@ -349,7 +346,7 @@ public final class Archiver implements AutoCloseable {
         }
     }
 
-    private void watch(ArchiveCall call) throws IOException {
+    private void watch(IoRunnable call) throws IOException {
         stalls.startWatchingThread();
         try {
             call.run();

@@ -26,6 +26,7 @@ import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.meta.BucketsCreatedMarker;
@@ -584,17 +585,12 @@ public final class StoreEngine implements AutoCloseable {
         return buckets.stream().allMatch(Bucket::hasNoEntriesOrVotes);
     }
 
-    /** Changes the files of a store that is closed, but still locked. */
-    public interface Replacement {
-        void apply() throws IOException;
-    }
-
     /**
-     * Closes a blank store and replaces its files.
+     * Closes a blank store and replaces its files, while the directory is still locked.
      *
      * @throws IOException also if the store is not blank; it is then closed but unchanged
      */
-    public void closeAndReplaceFiles(Replacement replacement) throws IOException {
+    public void closeAndReplaceFiles(IoRunnable replacement) throws IOException {
         try (device) {
             closeFiles();
             if (!hasNoEntriesOrVotes()) {
@@ -602,7 +598,7 @@ public final class StoreEngine implements AutoCloseable {
                         directory() + " has log entries or votes, so its files cannot be replaced");
             }
             new BucketsCreatedMarker(device).delete();
-            replacement.apply();
+            replacement.run();
         }
     }
 
