@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Verifies or scrubs a whole store, even while a server is writing to it. */
 public final class StoreCheck {
@@ -24,20 +25,16 @@ public final class StoreCheck {
     private final StoreCheckListener listener;
 
     public StoreCheck(StoreFiles files, StoreCheckListener listener) {
-        this(new ScrubEndOffsetResolver(files, /* durableEnds= */ null), listener);
+        this(files, /* durableEnds= */ null, listener);
     }
 
     /** Creates a check within the server, which knows the durable end of each bucket. */
     public StoreCheck(
             StoreFiles files,
-            IntFunction<SyncedLogPosition> durableEnds,
+            @Nullable IntFunction<SyncedLogPosition> durableEnds,
             StoreCheckListener listener) {
-        this(new ScrubEndOffsetResolver(files, durableEnds), listener);
-    }
-
-    private StoreCheck(ScrubEndOffsetResolver extent, StoreCheckListener listener) {
-        this.files = extent.files();
-        this.extent = extent;
+        this.files = files;
+        this.extent = new ScrubEndOffsetResolver(files, durableEnds);
         this.listener = listener;
     }
 
