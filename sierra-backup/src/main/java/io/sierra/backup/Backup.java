@@ -461,14 +461,9 @@ public final class Backup {
         List<String> corruptions = List.copyOf(found);
         corruptions.forEach(listener::onCorruption);
         // The segment may have been compacted since its path was chosen.
-        String name =
-                pathOf(target, segment.id(), segment.identity())
-                        .replace(
-                                ".evts",
-                                (corruptions.isEmpty()
-                                                ? ""
-                                                : "-damaged-" + copied.sha256().substring(0, 8))
-                                        + (isPacked ? BackupTarget.PACKED_SUFFIX : ".evts"));
+        String mark = corruptions.isEmpty() ? "" : "-damaged-" + copied.sha256().substring(0, 8);
+        String suffix = mark + (isPacked ? BackupTarget.PACKED_SUFFIX : ".evts");
+        String name = pathOf(target, segment.id(), segment.identity()).replace(".evts", suffix);
         device.rename(temporaryPath, name);
         copiedFiles++;
         copiedBytes += length;

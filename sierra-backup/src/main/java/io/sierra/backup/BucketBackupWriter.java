@@ -636,13 +636,11 @@ final class BucketBackupWriter implements AutoCloseable {
     /** A store that trims its streams may have had less disk space than its deltas take. */
     private boolean needsSpaceOfDeletedEvents() throws IOException {
         Device device = target.device();
+        long nextBytes = store.bucketCount() * store.segmentSizeBytes();
         return target.isRestore()
                 && !coveredRanges.isEmpty()
                 && BulkWritePolicy.of(device, store.segmentSizeBytes())
-                                .decide(
-                                        device.usableBytes(),
-                                        store.bucketCount() * store.segmentSizeBytes(),
-                                        /* canFreeSpace= */ true)
+                                .decide(device.usableBytes(), nextBytes, /* canFreeSpace= */ true)
                         == BulkWritePolicy.Decision.WAIT;
     }
 

@@ -142,13 +142,12 @@ public final class RecoveryPoints {
         if (bases.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(
-                Instant.ofEpochMilli(
-                        log.findNewestAfter(
-                                        BackupId.deltaNumberOf(bases.getLast()),
-                                        DeltaHeader::continuesChain)
-                                .map(DeltaHeader::millis)
-                                .orElse(BackupId.millisOf(bases.getLast()))));
+        String base = bases.getLast();
+        long millis =
+                log.findNewestAfter(BackupId.deltaNumberOf(base), DeltaHeader::continuesChain)
+                        .map(DeltaHeader::millis)
+                        .orElse(BackupId.millisOf(base));
+        return Optional.of(Instant.ofEpochMilli(millis));
     }
 
     /** Returns the entry of the newest recovery point, unless it is corrupt or there is none. */

@@ -224,13 +224,8 @@ record DeltaChainStarter(BackupTarget target, DeltaLog log, UUID history, Instan
         while (true) {
             long known = last;
             last = log.findLastNumber(known);
-            millis =
-                    Math.max(
-                            millis,
-                            log.findNewestAfter(known, _ -> true)
-                                            .map(DeltaHeader::millis)
-                                            .orElse(0L)
-                                    + 1);
+            Optional<DeltaHeader> newest = log.findNewestAfter(known, _ -> true);
+            millis = Math.max(millis, newest.map(DeltaHeader::millis).orElse(0L) + 1);
             DeltaHeader fence = DeltaHeader.newFence(last + 1, millis, history);
             if (log.tryCreate(fence, ByteBuffer.allocate(0))) {
                 return fence;

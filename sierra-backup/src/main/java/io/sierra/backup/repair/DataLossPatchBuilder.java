@@ -2,6 +2,7 @@ package io.sierra.backup.repair;
 
 import io.sierra.backup.repair.SegmentPatch.Source.Copy;
 import io.sierra.backup.repair.SegmentPatch.Source.Generated;
+import io.sierra.backup.repair.UnrecoverableSegmentRange.Segment;
 import io.sierra.storage.check.StoreCheckFinding.Loss;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.index.StreamKey;
@@ -49,7 +50,7 @@ final class DataLossPatchBuilder {
         this.lossPlan = lossPlan;
         this.epochNanos = epochNanos;
         long previousEnd = 0;
-        for (UnrecoverableSegmentRange.Segment segment : lossPlan.segments) {
+        for (Segment segment : lossPlan.segments) {
             previousEnd = layOut(segment, previousEnd);
         }
     }
@@ -72,7 +73,7 @@ final class DataLossPatchBuilder {
     }
 
     /** Lays out a segment's patches; returns the new end of its frames. */
-    private long layOut(UnrecoverableSegmentRange.Segment segment, long previousEnd) {
+    private long layOut(Segment segment, long previousEnd) {
         SegmentId id = segment.file.id();
         long end = Math.max(segment.framesEnd, segment.file.dataEnd());
         boolean endIsChosen = false;
@@ -98,9 +99,7 @@ final class DataLossPatchBuilder {
 
     /** Returns a new segment header if the old one is corrupt or must record new losses. */
     private Optional<SegmentPatch> header(
-            UnrecoverableSegmentRange.Segment segment,
-            long previousEnd,
-            List<UnrecoverableSegmentRange.Loss> losses) {
+            Segment segment, long previousEnd, List<UnrecoverableSegmentRange.Loss> losses) {
         SegmentHeader old = segment.header;
         SegmentHeader header =
                 old != null
@@ -126,8 +125,7 @@ final class DataLossPatchBuilder {
                                 : Generated.MARK));
     }
 
-    private ReplacementFrameBuilder layOut(
-            UnrecoverableSegmentRange.Segment segment, UnrecoverableSegmentRange hole) {
+    private ReplacementFrameBuilder layOut(Segment segment, UnrecoverableSegmentRange hole) {
         ReplacementFrameBuilder frames =
                 new ReplacementFrameBuilder(segment.file.id(), hole.range.start());
         if (hole.hasCheckpoint()) {
@@ -161,11 +159,7 @@ final class DataLossPatchBuilder {
         return new Position(partitionId, 0, 0, 0, 0, 0, /* damaged= */ true);
     }
 
-    private void layOutEnd(
-            UnrecoverableSegmentRange.Segment segment,
-            long end,
-            boolean zeroTheRest,
-            long previousEnd) {
+    private void layOutEnd(Segment segment, long end, boolean zeroTheRest, long previousEnd) {
         SegmentId id = segment.file.id();
         ReplacementFrameBuilder frames = new ReplacementFrameBuilder(id, end);
         long longest = Math.max(view.metadata().segmentSizeBytes(), segment.file.lengthBytes());

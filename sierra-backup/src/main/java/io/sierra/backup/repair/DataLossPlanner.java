@@ -1,5 +1,7 @@
 package io.sierra.backup.repair;
 
+import io.sierra.backup.repair.UnrecoverableSegmentRange.Loss;
+import io.sierra.backup.repair.UnrecoverableSegmentRange.Segment;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
@@ -53,10 +55,10 @@ final class DataLossPlanner implements LogWalk.Listener {
      */
     private static final long NUMBERS_IN_LOST_SEGMENTS = 1_000_000_000_000L;
 
-    final List<UnrecoverableSegmentRange.Segment> segments = new ArrayList<>();
+    final List<Segment> segments = new ArrayList<>();
 
     /** Losses of unknown size, recorded by their upper bound at the end of the log. */
-    final List<UnrecoverableSegmentRange.Loss> endLosses = new ArrayList<>();
+    final List<Loss> endLosses = new ArrayList<>();
 
     final LostStreamVersionLookup lostVersions = new LostStreamVersionLookup();
 
@@ -69,8 +71,7 @@ final class DataLossPlanner implements LogWalk.Listener {
     private final List<UnrecoverableSegmentRange> checkpointHoles = new ArrayList<>();
 
     /** The placed losses, each with all corrupt ranges that could hold its marker. */
-    private final Map<UnrecoverableSegmentRange.Loss, List<UnrecoverableSegmentRange>> placed =
-            new LinkedHashMap<>();
+    private final Map<Loss, List<UnrecoverableSegmentRange>> placed = new LinkedHashMap<>();
 
     /** Scans the patched {@code view} of a bucket; unacceptable losses go to {@code problems}. */
     DataLossPlanner(
@@ -100,9 +101,8 @@ final class DataLossPlanner implements LogWalk.Listener {
 
     private void read(SegmentFile file, LongConsumer bytesRead) throws IOException {
         SegmentId id = file.id();
-        UnrecoverableSegmentRange.Segment segment =
-                new UnrecoverableSegmentRange.Segment(
-                        file, view.headerCorruption(id) == null ? view.header(id) : null);
+        Segment segment =
+                new Segment(file, view.headerCorruption(id) == null ? view.header(id) : null);
         walk.positions().stream()
                 .filter(position -> position.lastLogIndex() > 0)
                 .forEach(position -> segment.partitionsBegun.add(position.partitionId()));
@@ -131,7 +131,7 @@ final class DataLossPlanner implements LogWalk.Listener {
 
     @Override
     public void onCorruption(CorruptRange corruption) {
-        UnrecoverableSegmentRange.Segment segment = segments.getLast();
+        Segment segment = segments.getLast();
         UnrecoverableSegmentRange hole =
                 new UnrecoverableSegmentRange(
                         segment, ByteRange.of(corruption, segment.file), corruption.entryHeader());
@@ -218,7 +218,7 @@ final class DataLossPlanner implements LogWalk.Listener {
         }
         if (entries > 0) {
             endLosses.add(
-                    new UnrecoverableSegmentRange.Loss(
+                    new Loss(
                             lostAfter(
                                     last,
                                     last.lastLogIndex() + entries,
@@ -261,7 +261,7 @@ final class DataLossPlanner implements LogWalk.Listener {
 
     /** Assigns a loss to the first candidate hole with enough space; returns false if none has. */
     private boolean place(LostEntries entries, List<UnrecoverableSegmentRange> candidates) {
-        UnrecoverableSegmentRange.Loss loss = new UnrecoverableSegmentRange.Loss(entries);
+        Loss loss = new Loss(entries);
         // Prefer a hole with a readable header, which no other partition can use.
         Optional<UnrecoverableSegmentRange> first =
                 Stream.concat(
@@ -277,7 +277,7 @@ final class DataLossPlanner implements LogWalk.Listener {
     }
 
     /** Returns true if the loss marker fits in the range, and all checkpoints still fit. */
-    private boolean hasSpace(UnrecoverableSegmentRange hole, UnrecoverableSegmentRange.Loss loss) {
+    private boolean hasSpace(UnrecoverableSegmentRange hole, Loss loss) {
         hole.losses.add(loss);
         boolean fits =
                 leftBytes(hole) >= 0
@@ -295,10 +295,9 @@ final class DataLossPlanner implements LogWalk.Listener {
     }
 
     /** Returns the partitions that a segment's checkpoint must list, counting lost entries too. */
-    Set<Integer> partitionsBefore(UnrecoverableSegmentRange.Segment segment) {
+    Set<Integer> partitionsBefore(Segment segment) {
         Set<Integer> partitions = new TreeSet<>(segment.partitionsBegun);
-        for (UnrecoverableSegmentRange.Segment earlier :
-                segments.subList(0, segments.indexOf(segment))) {
+        for (Segment earlier : segments.subList(0, segments.indexOf(segment))) {
             for (UnrecoverableSegmentRange hole : earlier.holes) {
                 hole.losses.forEach(loss -> partitions.add(loss.entries.partitionId()));
                 if (hole.entry != null) {
@@ -310,8 +309,7 @@ final class DataLossPlanner implements LogWalk.Listener {
     }
 
     /** Adds the lost stream versions to a marker, which may move it to a larger range. */
-    private void addVersions(
-            UnrecoverableSegmentRange.Loss loss, List<UnrecoverableSegmentRange> candidates) {
+    private void addVersions(Loss loss, List<UnrecoverableSegmentRange> candidates) {
         List<Versions> versions = lostVersions.of(loss.entries);
         if (versions.isEmpty()) {
             return;

@@ -160,14 +160,11 @@ final class RestoreAttempt {
                     return local;
                 });
         // Unchanged segments keep their names, by which the search for later tombstones skips them.
+        BackupTarget restored =
+                BackupTarget.forRestoreDirectory(
+                        segments.interceptingDevice(), segments.contentHints());
         manifest =
-                points.applyDeltas(
-                                BackupTarget.forRestoreDirectory(
-                                        segments.interceptingDevice(), segments.contentHints()),
-                                base,
-                                untilMillis,
-                                requiredId,
-                                listener)
+                points.applyDeltas(restored, base, untilMillis, requiredId, listener)
                         .mapSegments(copy -> originals.getOrDefault(copy, copy));
         if (base.hasLaggingPartitions() && manifest.id().equals(base.id())) {
             manifest =

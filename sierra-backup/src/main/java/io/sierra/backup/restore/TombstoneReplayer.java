@@ -375,15 +375,10 @@ public final class TombstoneReplayer {
         // Later versions are other events here, or were appended during the erasure.
         if ((tombstone.sequence() == SpooledTombstone.FOREIGN || tombstone.isOpenEnded())
                 && erasure.lastSequence() < ends[id]) {
-            lastVersion =
-                    Math.min(
-                            lastVersion,
-                            store.engine()
-                                    .reader()
-                                    .streamVersion(
-                                            erasure.streamId(),
-                                            tombstone.key(),
-                                            erasure.lastSequence() + 1));
+            EventReader reader = store.engine().reader();
+            long end = erasure.lastSequence() + 1;
+            long version = reader.streamVersion(erasure.streamId(), tombstone.key(), end);
+            lastVersion = Math.min(lastVersion, version);
         }
         NewTombstone recreated =
                 lastVersion < erasure.firstVersion()

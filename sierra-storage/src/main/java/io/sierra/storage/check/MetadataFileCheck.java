@@ -45,13 +45,10 @@ public final class MetadataFileCheck {
         checkDerivedFile(directory + "/erased.json");
         checkDerivedFile(directory + "/gaps.txt");
         String healing = directory + "/healing.json";
-        check(
-                healing,
-                () ->
-                        read(
-                                healing,
-                                "start the server, which replaces the file and checks the segments"
-                                        + " of offline partitions again"));
+        String advice =
+                "start the server, which replaces the file and checks the segments of offline"
+                        + " partitions again";
+        check(healing, () -> read(healing, advice));
         check(directory + "/archiving", () -> ArchiveIntentLog.verify(device, bucketId));
     }
 

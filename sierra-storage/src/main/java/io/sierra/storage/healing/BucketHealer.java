@@ -372,15 +372,10 @@ final class BucketHealer {
                 problems.removeIf(problem ->
                         unhealable.containsAll(problem.partitionIds())
                                 && problem.remedy() == Remedy.HEALING);
+                String corruption = String.valueOf(source.corruptionOf(unhealable.getFirst()));
+                String detail = HealingTask.describe("the end of the log is unknown", corruption);
                 problems.add(
-                        new Problem(
-                                source.bucketId(),
-                                unhealable,
-                                Remedy.REPLACE_NODE,
-                                HealingTask.describe(
-                                        "the end of the log is unknown",
-                                        String.valueOf(
-                                                source.corruptionOf(unhealable.getFirst())))));
+                        new Problem(source.bucketId(), unhealable, Remedy.REPLACE_NODE, detail));
             }
         }
         return new HealingStatus(healedSegments, problems);

@@ -104,13 +104,9 @@ final class HashChainTracer {
         boolean isIndexedInCorruptRange =
                 FrameLocation.segmentNumber(location) == scan.number()
                         && scan.isCorruptAt(FrameLocation.fileOffset(location));
-        return isIndexedInCorruptRange
-                        && FrameLocation.pack(
-                                        in.scan().number(),
-                                        fragment.offsetOf(position.lastLogIndex()))
-                                < location
-                ? null
-                : fragment;
+        long found =
+                FrameLocation.pack(in.scan().number(), fragment.offsetOf(position.lastLogIndex()));
+        return isIndexedInCorruptRange && found < location ? null : fragment;
     }
 
     private boolean continuesPredecessor() throws IOException {

@@ -30,16 +30,10 @@ final class HealingTaskSet {
         log.segments()
                 .forEach((segment, partitionIds) -> {
                     if (segment <= bucket.openSegment().number()) {
-                        HealingTask task =
-                                confirm(
-                                        segment,
-                                        partitionIds,
-                                        "the healing of %s was interrupted"
-                                                .formatted(
-                                                        bucket.device()
-                                                                .describe(
-                                                                        bucket.segmentId(segment)
-                                                                                .dataFile())));
+                        String file =
+                                bucket.device().describe(bucket.segmentId(segment).dataFile());
+                        String problem = "the healing of %s was interrupted".formatted(file);
+                        HealingTask task = confirm(segment, partitionIds, problem);
                         task.isIndexStale = true;
                         task.isCatalogueStale = true;
                     }

@@ -86,14 +86,8 @@ public final class StoreHealer {
                             message,
                             isExpected ? null : e);
                 }
-                obstacles.put(
-                        id,
-                        new Obstacle(
-                                message,
-                                context.now()
-                                        + (isExpected
-                                                ? RETRY_MILLIS
-                                                : context.options().maxRetryMillis())));
+                long delayMillis = isExpected ? RETRY_MILLIS : context.options().maxRetryMillis();
+                obstacles.put(id, new Obstacle(message, context.now() + delayMillis));
             }
             publishStatus(bucket);
         }

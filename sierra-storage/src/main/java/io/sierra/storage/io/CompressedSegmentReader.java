@@ -132,20 +132,15 @@ public final class CompressedSegmentReader {
 
     private boolean readBlock(int number) throws IOException {
         hasBlock = false; // in case the read throws
-        hasBlock =
-                segment.readMetadata(
-                        metadata,
-                        CompressedFileHeader.blockOffset(segment.head().dictionaryBytes(), number),
-                        block,
-                        read ->
-                                read.getInt(CompressedFileHeader.BLOCK_NUMBER_OFFSET) == number
-                                        && read.getInt(CompressedFileHeader.BLOCK_CHECKSUM_OFFSET)
-                                                == CompressedFileHeader.checksum(
-                                                        read,
-                                                        0,
-                                                        CompressedFileHeader
-                                                                .BLOCK_CHECKSUM_OFFSET));
+        long offset = CompressedFileHeader.blockOffset(segment.head().dictionaryBytes(), number);
+        hasBlock = segment.readMetadata(metadata, offset, block, read -> isBlock(read, number));
         return hasBlock;
+    }
+
+    private static boolean isBlock(ByteBuffer bytes, int number) {
+        int end = CompressedFileHeader.BLOCK_CHECKSUM_OFFSET;
+        return bytes.getInt(CompressedFileHeader.BLOCK_NUMBER_OFFSET) == number
+                && bytes.getInt(end) == CompressedFileHeader.checksum(bytes, 0, end);
     }
 
     /** Decodes the frame that covers an offset in a group of records; null if it is corrupt. */

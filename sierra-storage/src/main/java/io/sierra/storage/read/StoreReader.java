@@ -481,17 +481,14 @@ public final class StoreReader implements EventReader {
     @Override
     public StreamListPage listStreams(StreamNameRange range, int count, long[] watermarks)
             throws IOException {
+        IntPredicate wanted = id -> watermarks[id] > 0;
         List<StreamListPage> pages = new ArrayList<>();
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (isRequested(bucketId, watermarks)) {
                 int bucket = bucketId;
-                pages.add(
-                        buckets.runRead(
-                                bucket,
-                                () ->
-                                        buckets.readerFor(bucket)
-                                                .lister()
-                                                .list(range, count, id -> watermarks[id] > 0)));
+                MappedPageGuard.Read<StreamListPage> read =
+                        () -> buckets.readerFor(bucket).lister().list(range, count, wanted);
+                pages.add(buckets.runRead(bucket, read));
             }
         }
         requireOnline(watermarks);
@@ -528,17 +525,14 @@ public final class StoreReader implements EventReader {
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (isRequested(bucketId, watermarks)) {
                 int bucket = bucketId;
-                tally.add(
-                        buckets.runRead(
-                                bucket,
-                                () ->
-                                        prefix.length == 0
-                                                ? buckets.readerFor(bucket)
-                                                        .lister()
-                                                        .count(by, wanted)
-                                                : buckets.readerFor(bucket)
-                                                        .lister()
-                                                        .count(prefix, wanted)));
+                MappedPageGuard.Read<EventCounts> read =
+                        () -> {
+                            StreamLister lister = buckets.readerFor(bucket).lister();
+                            return prefix.length == 0
+                                    ? lister.count(by, wanted)
+                                    : lister.count(prefix, wanted);
+                        };
+                tally.add(buckets.runRead(bucket, read));
             }
         }
         requireOnline(watermarks);
