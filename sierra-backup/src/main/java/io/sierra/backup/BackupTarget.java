@@ -548,7 +548,6 @@ public final class BackupTarget implements AutoCloseable {
         return file;
     }
 
-    /** Opens an iterator over the frames of a segment copy. */
     public FrameWalk walkFrames(SegmentCopy copy, SegmentId segment) throws IOException {
         return FrameWalk.upTo(new ValidFrameFinder(segment, open(copy)), copy.lengthBytes());
     }

@@ -88,7 +88,6 @@ public final class RestoreDrillBackupDetector {
                 .map(time -> time.isBefore(point) ? point : time);
     }
 
-    /** Returns true if the newest backup was made from this data directory. */
     public boolean isNewestBackupFromDirectory(StoreFiles store, BackupTimestampFiles times)
             throws IOException {
         return times.lastLegacyBackupTime().filter(this::isTimeOfNewestBackup).isPresent()

@@ -200,7 +200,6 @@ final class BackupSegmentScan implements LogWalk.Listener {
                 .toList();
     }
 
-    /** Returns true if the copy has no corruption. */
     boolean isWhole() {
         return isWhole && checkpoint != null;
     }

@@ -59,7 +59,6 @@ public final class RestoreWorkers implements AutoCloseable {
                 threads, Thread.ofPlatform().daemon().name(name, 0).factory());
     }
 
-    /** Returns the heap that one index may take. */
     long indexHeapBytes() {
         return heapBytes / INDEX_HEAP_DIVISOR / indexThreads;
     }

@@ -33,7 +33,6 @@ public record FeedToken(int filterHash, long[] next, int[] hashes) {
     private static final int MAX_PARTITIONS = 1 << 16;
     private static final String MALFORMED = "is truncated, altered or not from EFEED";
 
-    /** Returns a token that has passed no events. */
     public static FeedToken atStart(int filterHash, int partitionCount) {
         return new FeedToken(filterHash, new long[partitionCount], new int[partitionCount]);
     }

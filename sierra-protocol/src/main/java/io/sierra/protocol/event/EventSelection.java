@@ -38,7 +38,6 @@ public record EventSelection(long fromMillis, long toMillis, List<byte[]> names,
         return !text.isEmpty();
     }
 
-    /** Returns true if this filter matches every event. */
     public boolean isEverything() {
         return fromMillis == Long.MIN_VALUE
                 && toMillis == Long.MAX_VALUE

@@ -42,7 +42,6 @@ public final class ColdFiles {
         }
     }
 
-    /** Returns the numbers of the segments that may have an unlinked copy in cold storage. */
     public static Set<Integer> segmentsWithUnlinkedCopies(Device device, int bucketId)
             throws IOException {
         return Set.copyOf(ArchiveIntentLog.segments(device, bucketId));
@@ -63,7 +62,6 @@ public final class ColdFiles {
                 .exists(String.valueOf(directory.getFileName()));
     }
 
-    /** Returns the directory in cold storage that has a copy of a segment, if any. */
     public static Optional<String> directoryOf(Device device, SegmentId segment)
             throws IOException {
         return filesOf(device, segment).stream()

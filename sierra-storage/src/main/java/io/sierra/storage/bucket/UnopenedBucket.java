@@ -78,7 +78,6 @@ public final class UnopenedBucket implements AutoCloseable {
         return segmentsWithUsers.contains(segmentNumber);
     }
 
-    /** Returns true if any indexed segment has a deadline record. */
     public boolean hasDeadlineRecords() {
         return !segmentsWithDeadlines.isEmpty();
     }

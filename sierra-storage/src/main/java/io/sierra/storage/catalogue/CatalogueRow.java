@@ -134,7 +134,6 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return value(CatalogueRowKind.WEIGHT) >>> 1;
     }
 
-    /** Returns the encoded size of this row in a block. */
     int lengthBytes() {
         return HEAD_BYTES + nameEnd - nameStart + (1 + kind.valueCount()) * Long.BYTES;
     }

@@ -289,7 +289,6 @@ public final class StoreFiles implements AutoCloseable {
         }
     }
 
-    /** Opens a segment for random access to individual frames. */
     public ValidFrameFinder openFrameFinder(SegmentId id) throws IOException {
         DeviceFile file = device.openForReading(id.dataFile());
         return new ValidFrameFinder(

@@ -25,7 +25,6 @@ public final class TimeSlice {
         this.nanoTime = nanoTime;
     }
 
-    /** Returns a slice that is never used up. */
     public static TimeSlice unlimited() {
         return new TimeSlice(() -> 0);
     }

@@ -548,7 +548,6 @@ public final class StoreEngine implements AutoCloseable {
         return healer;
     }
 
-    /** Returns statistics of the memory-mapped files. */
     public MappingCache.Counters mappingCounters() {
         return mappings.counters();
     }

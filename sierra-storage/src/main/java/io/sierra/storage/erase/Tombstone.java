@@ -81,7 +81,6 @@ public record Tombstone(
                 || Arrays.equals(tombstone.name(), PREFIX_NAME);
     }
 
-    /** Returns the event name under which this tombstone is stored. */
     public String eventName() {
         return switch (expiry) {
             case null -> EVENT_NAME;

@@ -59,7 +59,6 @@ final class HashChainFragment {
         end = positionAfter(entry);
     }
 
-    /** Returns the position before the first entry. */
     Position start() {
         return start;
     }

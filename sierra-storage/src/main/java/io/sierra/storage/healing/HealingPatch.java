@@ -319,7 +319,6 @@ final class HealingPatch {
         return capacityBytes;
     }
 
-    /** Returns the number of fetched log entries. */
     long entries() {
         return entries;
     }

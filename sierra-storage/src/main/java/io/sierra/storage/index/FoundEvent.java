@@ -16,7 +16,6 @@ public final class FoundEvent {
         return location;
     }
 
-    /** Returns true if the stream is known to use its default partition key. */
     public boolean hasDefaultPartitionKey() {
         return hasDefaultPartitionKey;
     }

@@ -69,7 +69,6 @@ final class IndexBuilder {
         }
     }
 
-    /** Writes a stream or partition index. */
     void writeSeries(IndexFileHeader header, PositionIndexCursor cursor) throws IOException {
         try (IndexFileWriter writer = IndexFileWriter.create(device, header, pace)) {
             FilterSection filter = new FilterSection(writer);

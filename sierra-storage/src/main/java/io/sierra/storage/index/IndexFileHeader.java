@@ -66,7 +66,6 @@ record IndexFileHeader(
         return postingsOffset() + IndexBlock.aligned(postingCount * Integer.BYTES);
     }
 
-    /** Writes the header to a little-endian buffer. */
     void encode(ByteBuffer buffer) {
         buffer.putInt(id.kind().magic()).putShort((short) VERSION).putShort((short) 0);
         buffer.putInt(id.firstSegment()).putInt(id.lastSegment()).putLong(id.bucketHash());

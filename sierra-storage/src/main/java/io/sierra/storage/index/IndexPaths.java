@@ -34,7 +34,6 @@ final class IndexPaths {
         return bucketDirectory + "/runs";
     }
 
-    /** Returns the file name prefix of a part's files. */
     static String partName(int number) {
         return PART_PREFIX + number;
     }

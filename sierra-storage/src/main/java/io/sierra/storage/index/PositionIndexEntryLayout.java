@@ -27,7 +27,6 @@ final class PositionIndexEntryLayout {
 
     private PositionIndexEntryLayout() {}
 
-    /** Writes the cursor's current entry to a buffer. */
     static void encode(ByteBuffer buffer, PositionIndexCursor cursor, long firstPosting)
             throws IOException {
         int count = cursor.eventCount();

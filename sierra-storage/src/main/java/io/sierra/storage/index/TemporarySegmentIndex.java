@@ -36,7 +36,6 @@ public final class TemporarySegmentIndex implements AutoCloseable {
         this.inMemory = new OpenIndex(segment);
     }
 
-    /** Returns the default heap limit for one scanned index. */
     public static long defaultHeapBytes() {
         return Share.INDEX_PER_SCAN.limitBytes();
     }

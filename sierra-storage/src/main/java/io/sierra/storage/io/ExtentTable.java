@@ -208,12 +208,10 @@ public final class ExtentTable {
         return offset < physicalEndOf(piece) ? offset : -1;
     }
 
-    /** Returns the logical offset at which an extent starts. */
     public long logicalStartOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES);
     }
 
-    /** Returns the physical offset at which an extent starts. */
     public long physicalStartOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES + Integer.BYTES);
     }

@@ -163,7 +163,6 @@ public record UncommittedEntry(
         return of(frame, NO_EVENTS, null);
     }
 
-    /** Returns a copy with another frame location. */
     public UncommittedEntry withLocation(int newSegmentNumber, long newFileOffset) {
         return new UncommittedEntry(
                 logIndex,

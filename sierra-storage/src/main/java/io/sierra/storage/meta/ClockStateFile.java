@@ -49,7 +49,6 @@ public record ClockStateFile(
         }
     }
 
-    /** Returns the state before the first clock check. */
     public static ClockStateFile initial(int bucketCount) {
         return new ClockStateFile(UNCHECKED, 0, Collections.nCopies(bucketCount, 0), List.of());
     }

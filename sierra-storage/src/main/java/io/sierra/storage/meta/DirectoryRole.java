@@ -72,7 +72,6 @@ public enum DirectoryRole {
         requireIdentityFileIfClustered(device);
     }
 
-    /** Throws unless the store may run as a cluster node. */
     public static void requireMayRunInCluster(Device device) throws IOException {
         DirectoryRole role = of(device);
         if (role == LOST_IDENTITY || role == UNMARKED_COPY) {

@@ -240,7 +240,6 @@ public record StoreMetadata(
                 isListed ? features : Set.of());
     }
 
-    /** Returns a copy with one more feature. */
     public StoreMetadata withAddedFeature(String feature) {
         Set<String> more = new TreeSet<>(features());
         more.add(feature);

@@ -76,12 +76,10 @@ public final class BucketReader {
         return times;
     }
 
-    /** Returns the cache of this bucket's recently read streams. */
     public ReadCache cache() {
         return cache;
     }
 
-    /** Sets the catalogue that lists this bucket's streams. */
     public void setStreamLister(StreamLister newLister) {
         lister = newLister;
     }
@@ -119,7 +117,6 @@ public final class BucketReader {
         return lister;
     }
 
-    /** Opens a cursor over this bucket's frames. */
     public FrameCursor cursor() {
         return new FrameCursor(files, erasures, onCorruptFrame, archived, /* isWriter= */ false);
     }

@@ -39,7 +39,6 @@ public record ScanRange(long first, long last, boolean isBackwards, EventSelecti
                 : new ScanRange(next, last, isBackwards, selection);
     }
 
-    /** Returns a copy with another filter. */
     public ScanRange selecting(EventSelection newSelection) {
         return new ScanRange(first, last, isBackwards, newSelection);
     }

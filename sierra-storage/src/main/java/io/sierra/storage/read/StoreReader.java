@@ -50,7 +50,6 @@ public final class StoreReader implements EventReader {
         <T> T runRead(int partitionId, MappedPageGuard.Read<T> read) throws IOException;
     }
 
-    /** Creates a reader whose cache follows a budget. */
     public StoreReader(
             Partitioning partitioning,
             BucketReaders buckets,

@@ -22,12 +22,10 @@ public final class TombstoneHeapBudget {
         return Long.getLong("sierra.tombstoneBytes", Share.TOMBSTONES.limitBytes());
     }
 
-    /** Returns the limit divided by the number of buckets. */
     public long bytesPerBucket() {
         return limitBytes / bytesByBucket.length();
     }
 
-    /** Records a bucket's current usage. */
     public void setUsage(int bucketId, long bytes) {
         onGrowth.accept(bytes - bytesByBucket.getAndSet(bucketId, bytes));
     }

@@ -124,7 +124,6 @@ public final class FrameEncoder {
         finish(buffer, start, stamp, LogEntry.none(FrameKind.REPLICAS));
     }
 
-    /** Returns the size of a {@link FrameKind#REPLICAS} frame with these states. */
     public static long lengthOfReplicaStates(Collection<ReplicaState> states) {
         return lengthOfEntry(ReplicaState.lengthBytes(states));
     }

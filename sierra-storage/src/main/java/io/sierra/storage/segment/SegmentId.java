@@ -86,7 +86,6 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
         return segmentsDirectory(bucketId) + "/" + padded(segmentNumber, SEGMENT_DIGITS);
     }
 
-    /** Returns the path of the file with this segment's frames. */
     public String dataFile() {
         return directory() + "/data.evts";
     }

@@ -36,7 +36,6 @@ public final class BackPressureCounts {
         counter(cause).incrementAndGet();
     }
 
-    /** Returns the number of rejections with the given cause. */
     public long get(Cause cause) {
         return counter(cause).get();
     }
