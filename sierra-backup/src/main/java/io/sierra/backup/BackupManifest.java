@@ -118,18 +118,11 @@ public record BackupManifest(
             boolean isOfOneInstant,
             List<SegmentCopy> segments,
             List<PartitionEnd> partitions) {
+        int version =
+                BackupId.isBase(id) ? FORMAT_VERSION_OF_BASE : formatVersionOf(store, segments);
         BackupManifest manifest =
                 new BackupManifest(
-                        BackupId.isBase(id)
-                                ? FORMAT_VERSION_OF_BASE
-                                : formatVersionOf(store, segments),
-                        id,
-                        store,
-                        finishedAt,
-                        isOfOneInstant,
-                        segments,
-                        partitions,
-                        "");
+                        version, id, store, finishedAt, isOfOneInstant, segments, partitions, "");
         return manifest.withChecksum(manifest.computedChecksum());
     }
 

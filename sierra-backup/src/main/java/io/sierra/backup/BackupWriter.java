@@ -3,6 +3,7 @@ package io.sierra.backup;
 import io.sierra.backup.BackupManifest.PartitionEnd;
 import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.LostEntries;
 import java.io.Closeable;
 import java.io.IOException;
@@ -101,13 +102,13 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
     public void addExpiredRange(
             int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
             throws IOException {
-        bucketOf(partitionId).addGone(partitionId, endSequence, lastVersions);
+        bucketOf(partitionId).addHole(FrameKind.GONE, partitionId, endSequence, lastVersions);
     }
 
     @Override
     public void addLostRange(int partitionId, long endSequence, List<LostEntries.Versions> versions)
             throws IOException {
-        bucketOf(partitionId).addLost(partitionId, endSequence, versions);
+        bucketOf(partitionId).addHole(FrameKind.LOST, partitionId, endSequence, versions);
     }
 
     @Override

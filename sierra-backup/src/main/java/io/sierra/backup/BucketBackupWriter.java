@@ -314,19 +314,8 @@ final class BucketBackupWriter implements AutoCloseable {
         listener.onBytesRead(length);
     }
 
-    /** Appends a GONE frame for the partition's expired events up to {@code endSequence}. */
-    void addGone(int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
-            throws IOException {
-        addHole(FrameKind.GONE, partitionId, endSequence, lastVersions);
-    }
-
-    /** Appends a LOST frame for the partition's lost events up to {@code endSequence}. */
-    void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions)
-            throws IOException {
-        addHole(FrameKind.LOST, partitionId, endSequence, versions);
-    }
-
-    private void addHole(
+    /** Appends a GONE or LOST frame for the expired or lost events up to {@code endSequence}. */
+    void addHole(
             FrameKind kind, int partitionId, long endSequence, List<LostEntries.Versions> versions)
             throws IOException {
         Position before = positionOf(partitionId);

@@ -202,13 +202,11 @@ final class BaseBackupMaintainer {
     void commit(BackupTarget target, Backup.Result result) throws IOException {
         BackupManifest base = result.manifest();
         target.writeManifest(base);
+        long events = new BackupEventCounter(target).count(base);
         report.accept(
                 "base %s: %,d events in %,d segments; %,d bytes copied"
                         .formatted(
-                                base.id(),
-                                new BackupEventCounter(target).count(base),
-                                base.segments().size(),
-                                result.copiedBytes()));
+                                base.id(), events, base.segments().size(), result.copiedBytes()));
     }
 
     /**

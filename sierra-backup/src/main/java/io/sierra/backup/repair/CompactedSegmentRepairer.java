@@ -212,17 +212,9 @@ final class CompactedSegmentRepairer {
                         after.digest(),
                         GoneFramePlanner.lastStreamVersionsOf(first));
         ByteBuffer bytes = ByteBuffer.allocate(first.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
-        new FrameEncoder()
-                .encodeGapMarker(
-                        FrameKind.GONE,
-                        bytes,
-                        new FrameStamp(
-                                id,
-                                first.fileOffset(),
-                                first.durableEndOffset(),
-                                first.watermark()),
-                        run,
-                        bytes.capacity());
+        FrameStamp stamp =
+                new FrameStamp(id, first.fileOffset(), first.durableEndOffset(), first.watermark());
+        new FrameEncoder().encodeGapMarker(FrameKind.GONE, bytes, stamp, run, bytes.capacity());
         return SegmentPatch.of(
                 bytes.rewind(), first.fileOffset(), SegmentPatch.Source.Generated.MARK);
     }

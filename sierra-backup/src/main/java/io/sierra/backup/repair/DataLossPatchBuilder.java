@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.LongConsumer;
 
 /**
@@ -101,14 +102,11 @@ final class DataLossPatchBuilder {
     private Optional<SegmentPatch> header(
             Segment segment, long previousEnd, List<UnrecoverableSegmentRange.Loss> losses) {
         SegmentHeader old = segment.header;
+        UUID storeId = view.metadata().storeId();
         SegmentHeader header =
                 old != null
                         ? old
-                        : SegmentHeader.of(
-                                segment.file.id(),
-                                view.metadata().storeId(),
-                                epochNanos,
-                                previousEnd);
+                        : SegmentHeader.of(segment.file.id(), storeId, epochNanos, previousEnd);
         if (!losses.isEmpty()) {
             long numbers = losses.stream().mapToLong(loss -> loss.entries.lostCount()).sum();
             header = header.withLossAcceptedAt(epochNanos, numbers);
@@ -116,13 +114,9 @@ final class DataLossPatchBuilder {
         if (header.equals(old)) {
             return Optional.empty();
         }
-        return Optional.of(
-                SegmentPatch.of(
-                        header.encode(),
-                        0,
-                        old == null
-                                ? new Copy("the log (rebuilt segment header)")
-                                : Generated.MARK));
+        SegmentPatch.Source source =
+                old == null ? new Copy("the log (rebuilt segment header)") : Generated.MARK;
+        return Optional.of(SegmentPatch.of(header.encode(), 0, source));
     }
 
     private ReplacementFrameBuilder layOut(Segment segment, UnrecoverableSegmentRange hole) {
@@ -214,12 +208,9 @@ final class DataLossPatchBuilder {
 
     private static String describe(Versions lost, StreamNameResolver names) {
         String stream = "stream " + names.nameOf(keyOf(lost));
+        long lastVersion = lost.firstVersion() + lost.count() - 1;
         return lost.count() == 1
                 ? "%s version %d".formatted(stream, lost.firstVersion())
-                : "%s versions %d to %d"
-                        .formatted(
-                                stream,
-                                lost.firstVersion(),
-                                lost.firstVersion() + lost.count() - 1);
+                : "%s versions %d to %d".formatted(stream, lost.firstVersion(), lastVersion);
     }
 }

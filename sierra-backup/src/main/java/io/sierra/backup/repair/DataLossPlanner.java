@@ -217,13 +217,9 @@ final class DataLossPlanner implements LogWalk.Listener {
             events += NUMBERS_IN_LOST_SEGMENTS;
         }
         if (entries > 0) {
-            endLosses.add(
-                    new Loss(
-                            lostAfter(
-                                    last,
-                                    last.lastLogIndex() + entries,
-                                    last.nextSequence() + events,
-                                    last.digest())));
+            long lastIndex = last.lastLogIndex() + entries;
+            long endSequence = last.nextSequence() + events;
+            endLosses.add(new Loss(lostAfter(last, lastIndex, endSequence, last.digest())));
         }
     }
 
@@ -237,12 +233,9 @@ final class DataLossPlanner implements LogWalk.Listener {
         boolean mayBeGone =
                 hole.segment.file.hasSuccessor()
                         && view.metadata().features().contains(FormatFeatures.EXPIRED);
-        long end =
-                hole.range.hasEnd() && !mayBeGone
-                        ? hole.range.end()
-                        : Math.max(
-                                view.metadata().segmentSizeBytes(),
-                                hole.segment.file.lengthBytes());
+        long longest =
+                Math.max(view.metadata().segmentSizeBytes(), hole.segment.file.lengthBytes());
+        long end = hole.range.hasEnd() && !mayBeGone ? hole.range.end() : longest;
         return Math.max(end - hole.range.start(), FrameEncoder.lengthOfEmptyFrame());
     }
 

@@ -94,13 +94,12 @@ final class RepairDiskSpaceManager implements AutoCloseable {
             for (SegmentFile segment : view.segments(bucketId).reversed()) {
                 SegmentId id = segment.id();
                 if (segment.kind() == SegmentFile.Kind.SEALED) {
+                    String directory = SegmentId.bucketDirectory(bucketId);
                     isFinished =
                             isFinished
                                     || unrepaired.containsKey(id)
                                     || OfflineIndexFileManager.hasIndexFiles(
-                                            device,
-                                            SegmentId.bucketDirectory(bucketId),
-                                            id.segmentNumber());
+                                            device, directory, id.segmentNumber());
                     if (isFinished) {
                         finished.add(id);
                     }

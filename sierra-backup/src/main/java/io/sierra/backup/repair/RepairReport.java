@@ -95,16 +95,13 @@ public final class RepairReport {
         }
         plan.backInService().values().forEach(backInService::addAll);
         for (BadIndex index : plan.badIndexes()) {
+            int first = index.firstSegment();
+            int last = index.lastSegment();
             indexes.add(
-                    index.firstSegment() == index.lastSegment()
-                            ? store.describe(
-                                    store.segmentId(index.bucketId(), index.firstSegment())
-                                            .directory())
+                    first == last
+                            ? store.describe(store.segmentId(index.bucketId(), first).directory())
                             : "bucket %d, segments %d to %d"
-                                    .formatted(
-                                            index.bucketId(),
-                                            index.firstSegment(),
-                                            index.lastSegment()));
+                                    .formatted(index.bucketId(), first, last));
         }
     }
 

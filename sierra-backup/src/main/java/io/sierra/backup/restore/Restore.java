@@ -148,19 +148,11 @@ public final class Restore {
     }
 
     private Outcome execute(Plan plan, BackupManifest backup, boolean salvages) throws IOException {
-        RestoreResult result =
+        String requiredId = plan.isFallback() ? plan.requiredId() : backup.id();
+        RestoreAttempt attempt =
                 new RestoreAttempt(
-                                source,
-                                backup,
-                                device,
-                                listener,
-                                request.deletions,
-                                request.settings)
-                        .run(
-                                plan.untilMillis(),
-                                plan.isFallback() ? plan.requiredId() : backup.id(),
-                                corrupt,
-                                salvages);
+                        source, backup, device, listener, request.deletions, request.settings);
+        RestoreResult result = attempt.run(plan.untilMillis(), requiredId, corrupt, salvages);
         List<RestoreProblem> problems = new ArrayList<>(result.problems());
         if (request.salvages && !result.manifest().corruptions().isEmpty()) {
             problems.add(new RestoreProblem.UnacceptedLoss());

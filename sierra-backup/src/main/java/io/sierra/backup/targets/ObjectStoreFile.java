@@ -50,12 +50,9 @@ final class ObjectStoreFile implements DeviceFile {
     }
 
     static StorageUnavailableException outage(IOException cause) {
+        String detail = cause instanceof NoSuchFileException ? " was deleted during the read" : "";
         StorageUnavailableException outage =
-                new StorageUnavailableException(
-                        cause.getMessage()
-                                + (cause instanceof NoSuchFileException
-                                        ? " was deleted during the read"
-                                        : ""));
+                new StorageUnavailableException(cause.getMessage() + detail);
         outage.initCause(cause);
         return outage;
     }

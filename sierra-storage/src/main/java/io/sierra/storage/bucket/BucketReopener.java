@@ -183,12 +183,8 @@ public final class BucketReopener {
                 target.write(chunk.flip(), offset);
             }
             // Recovery would treat a file that ends with an entry as truncated.
-            target.setSize(
-                    Math.max(
-                            end,
-                            Math.min(
-                                    end + FrameEncoder.lengthOfEmptyFrame(),
-                                    files.segmentSizeBytes())));
+            long markerEnd = end + FrameEncoder.lengthOfEmptyFrame();
+            target.setSize(Math.max(end, Math.min(markerEnd, files.segmentSizeBytes())));
             target.sync();
         }
         String bucketDirectory = SegmentId.bucketDirectory(bucket.bucketId());

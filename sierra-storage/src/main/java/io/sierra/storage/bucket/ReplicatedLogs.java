@@ -538,14 +538,11 @@ public final class ReplicatedLogs implements AutoCloseable {
                 entry.kind().hasEvents()
                         && ReservedSpaceWriteKind.isForDeletion(reader.partitionKey());
         try {
+            ReservedSpaceWriteKind kind =
+                    isDeletion ? ReservedSpaceWriteKind.DELETION : ReservedSpaceWriteKind.BACKLOG;
             return (isDeletion || isMajorityFull)
                     && writer.failureReason() == null
-                    && writer.ensureSpaceInReserve(
-                                    entry.lengthBytes(),
-                                    isDeletion
-                                            ? ReservedSpaceWriteKind.DELETION
-                                            : ReservedSpaceWriteKind.BACKLOG)
-                            == null;
+                    && writer.ensureSpaceInReserve(entry.lengthBytes(), kind) == null;
         } catch (IOException e) {
             writer.fail(e);
             return false;

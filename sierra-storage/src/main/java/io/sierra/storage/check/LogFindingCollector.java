@@ -78,13 +78,10 @@ final class LogFindingCollector {
                         && corruption.entryHeader() == null
                         && !findings.isEmpty()
                         && findings.getLast().location == head;
+        long start = FrameLocation.pack(corruption.segmentNumber(), corruption.start());
         causes.put(
                 corruption,
-                continuesHeaderCorruption
-                        ? findings.getLast()
-                        : add(
-                                FrameLocation.pack(corruption.segmentNumber(), corruption.start()),
-                                corruption.problem()));
+                continuesHeaderCorruption ? findings.getLast() : add(start, corruption.problem()));
     }
 
     /** Attributes the missing events to the last corrupt range before the gap, or to the gap. */

@@ -211,21 +211,17 @@ final class SegmentIndexVerifier implements AutoCloseable {
                         : actual == expected + 1
                                 ? "version %d is missing".formatted(expected)
                                 : "versions %d to %d are missing".formatted(expected, actual - 1);
-        listener.onFinding(
-                new StoreCheckFinding(
-                        Kind.DATA,
-                        stream.file(),
-                        stream.fileOffset(),
-                        "%s at offset %d: version of stream '%s' in partition %d should be %d but is %d: %s"
-                                .formatted(
-                                        stream.file(),
-                                        stream.fileOffset(),
-                                        stream.streamId(),
-                                        stream.partitionId(),
-                                        expected,
-                                        actual,
-                                        what),
-                        List.of()));
+        reportData(
+                stream.file(),
+                stream.fileOffset(),
+                "version of stream '%s' in partition %d should be %d but is %d: %s"
+                        .formatted(
+                                stream.streamId(), stream.partitionId(), expected, actual, what));
+    }
+
+    private void reportData(String file, long fileOffset, String problem) {
+        String text = "%s at offset %d: %s".formatted(file, fileOffset, problem);
+        listener.onFinding(new StoreCheckFinding(Kind.DATA, file, fileOffset, text, List.of()));
     }
 
     /** Runs the cross-segment checks after all segments were compared; returns the stream count. */
@@ -241,6 +237,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
 
     /** Notes the newest segments' missing indexes, which may simply not be written yet. */
     private void noteUnwrittenIndexes() {
+        String advice = running ? "" : "; the server writes it at the next startup";
         missing.stream()
                 .map(index -> index.problem().path())
                 .map(path -> path.substring(0, path.lastIndexOf('/')))
@@ -248,12 +245,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
                 .forEach(directory ->
                         listener.onNote(
                                 "the index in %s has not been written yet%s"
-                                        .formatted(
-                                                files.describe(directory),
-                                                running
-                                                        ? ""
-                                                        : "; the server writes it at the next"
-                                                                + " startup")));
+                                        .formatted(files.describe(directory), advice)));
     }
 
     /** Counts the streams and finds gaps in their versions across all segments. */
@@ -412,23 +404,18 @@ final class SegmentIndexVerifier implements AutoCloseable {
     }
 
     private void reportDuplicateId(LocatedEvent event, LocatedEvent other) {
-        listener.onFinding(
-                new StoreCheckFinding(
-                        Kind.DATA,
-                        other.file(),
-                        other.fileOffset(),
-                        "%s at offset %d: duplicate event id %016x%016x in partition %d: at sequence %d, and at sequence %d in %s at offset %d"
-                                .formatted(
-                                        other.file(),
-                                        other.fileOffset(),
-                                        event.high(),
-                                        event.low(),
-                                        event.partitionId(),
-                                        other.sequence(),
-                                        event.sequence(),
-                                        event.file(),
-                                        event.fileOffset()),
-                        List.of()));
+        reportData(
+                other.file(),
+                other.fileOffset(),
+                "duplicate event id %016x%016x in partition %d: at sequence %d, and at sequence %d in %s at offset %d"
+                        .formatted(
+                                event.high(),
+                                event.low(),
+                                event.partitionId(),
+                                other.sequence(),
+                                event.sequence(),
+                                event.file(),
+                                event.fileOffset()));
     }
 
     @Override

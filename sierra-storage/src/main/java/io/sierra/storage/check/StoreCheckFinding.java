@@ -35,17 +35,14 @@ public record StoreCheckFinding(
         @Override
         public String toString() {
             long count = endSequence - firstSequence;
+            String sequences =
+                    count == 1
+                            ? "sequence " + firstSequence
+                            : "sequences %d to %d".formatted(firstSequence, endSequence - 1);
             return count == 0
                     ? "partition %d, no events".formatted(partitionId)
                     : "partition %d, %s (%d event%s)"
-                            .formatted(
-                                    partitionId,
-                                    count == 1
-                                            ? "sequence " + firstSequence
-                                            : "sequences %d to %d"
-                                                    .formatted(firstSequence, endSequence - 1),
-                                    count,
-                                    count == 1 ? "" : "s");
+                            .formatted(partitionId, sequences, count, count == 1 ? "" : "s");
         }
     }
 

@@ -166,12 +166,13 @@ public final class SegmentCompactor implements AutoCloseable {
         this.archive = archive;
         this.bulkWrites = bulkWrites;
         this.catalogue = catalogue;
+        TombstoneOverflowQueue excess =
+                new TombstoneOverflowQueue(files.device(), bucketId, heapBudget.bytesPerBucket());
         this.waiting =
                 new PendingTombstones(
                         reader.pendingTombstones(),
                         confirmed,
-                        new TombstoneOverflowQueue(
-                                files.device(), bucketId, heapBudget.bytesPerBucket()),
+                        excess,
                         files.eraseDelayMillis(),
                         heapBudget,
                         bucketId);
@@ -533,14 +534,12 @@ public final class SegmentCompactor implements AutoCloseable {
             return false;
         }
         SegmentId segment = files.segmentId(bucketId, next);
+        boolean isLate =
+                isDiskFull()
+                        || waiting.hasSpilledTombstones()
+                        || waiting.isLate(files.clock().millis());
         CompactedSegmentInstaller.Outcome outcome =
-                replacer.replace(
-                        segment,
-                        batch.erasures(),
-                        partitionIds,
-                        isDiskFull()
-                                || waiting.hasSpilledTombstones()
-                                || waiting.isLate(files.clock().millis()));
+                replacer.replace(segment, batch.erasures(), partitionIds, isLate);
         if (!outcome.corruption().isEmpty()) {
             onCorruptFrame.accept(
                     FrameLocation.pack(next, outcome.corruption().getFirst().start()));

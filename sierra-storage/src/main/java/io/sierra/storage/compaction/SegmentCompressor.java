@@ -142,16 +142,10 @@ public final class SegmentCompressor {
         }
         long delayMillis = isCorrupt ? TimeUnit.DAYS.toMillis(1) : RETRY_MILLIS;
         retryAtMillis.put(number, files.clock().millis() + delayMillis);
-        return new CompressionStatus(
-                0,
-                0,
-                0,
-                isCorrupt ? 0 : 1,
-                "cannot compress segment %d of bucket %d: %s"
-                        .formatted(
-                                number,
-                                bucketId,
-                                cause instanceof IOException ? cause.getMessage() : cause));
+        Object reason = cause instanceof IOException ? cause.getMessage() : cause;
+        String problem =
+                "cannot compress segment %d of bucket %d: %s".formatted(number, bucketId, reason);
+        return new CompressionStatus(0, 0, 0, isCorrupt ? 0 : 1, problem);
     }
 
     private void forget(int number) {

@@ -108,15 +108,10 @@ final class BucketHealer {
         boolean hasAdvanced = false;
         for (HealingTask task : tasks.all()) {
             if (task.dueMillis <= context.now() && !context.isCancelled().getAsBoolean()) {
-                hasAdvanced |=
-                        run(
-                                task,
-                                new HealingTaskRunner(
-                                        bucket,
-                                        tasks,
-                                        context,
-                                        rewritesOfNode.getAsInt(),
-                                        patchesOpenSegment));
+                int rewrites = rewritesOfNode.getAsInt();
+                HealingTaskRunner runner =
+                        new HealingTaskRunner(bucket, tasks, context, rewrites, patchesOpenSegment);
+                hasAdvanced |= run(task, runner);
             }
         }
         if (!hasAdvanced && context.now() >= nextReopeningMillis) {

@@ -189,12 +189,8 @@ record HealingTaskRunner(
             if (task.segment > 0 && (scan.header() == null || scan.checkpoint() == null)) {
                 // The rebuilt header and checkpoint define where the previous segment ends, so that
                 // segment must be checked and reindexed too.
-                tasks.confirm(
-                                        task.segment - 1,
-                                        successor == null ? Set.of() : task.partitionIds,
-                                        task.problem)
-                                .isIndexStale =
-                        true;
+                Set<Integer> partitionIds = successor == null ? Set.of() : task.partitionIds;
+                tasks.confirm(task.segment - 1, partitionIds, task.problem).isIndexStale = true;
                 tasks.save();
             }
             if (successor == null) {

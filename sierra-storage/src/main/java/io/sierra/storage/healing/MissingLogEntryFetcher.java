@@ -46,25 +46,18 @@ final class MissingLogEntryFetcher {
     EncodedEntry fetch(Position end, Position previous) throws IOException {
         EncodedEntry entry = received.pollFirst();
         if (entry == null || !endsAt(entry, end)) {
-            entry =
-                    askAll(
-                            new HealingDonors.Request(
-                                    partitionId,
-                                    end.lastLogIndex(),
-                                    end.digest(),
-                                    previous.lastLogIndex() + 1),
-                            offered -> endsAt(offered, end));
+            long first = previous.lastLogIndex() + 1;
+            var request =
+                    new HealingDonors.Request(partitionId, end.lastLogIndex(), end.digest(), first);
+            entry = askAll(request, offered -> endsAt(offered, end));
         }
         if (entry == null) {
+            long firstMissing = Math.min(previous.nextSequence(), end.nextSequence());
+            var missing = new StoreCheckFinding.Loss(partitionId, firstMissing, end.nextSequence());
             throw new HealingException(
                     Remedy.REPAIR,
                     "no other replica has log entry %d; missing: %s"
-                            .formatted(
-                                    end.lastLogIndex(),
-                                    new StoreCheckFinding.Loss(
-                                            partitionId,
-                                            Math.min(previous.nextSequence(), end.nextSequence()),
-                                            end.nextSequence())));
+                            .formatted(end.lastLogIndex(), missing));
         }
         return entry.kind() == FrameKind.GONE
                 ? EncodedEntry.ofExpiredRange(

@@ -97,15 +97,13 @@ final class RandomAccessFrameReader implements AutoCloseable {
         }
         FrameReader header = search().frame();
         ByteBuffer copy = ByteBuffer.wrap(entry.frame().clone()).order(ByteOrder.LITTLE_ENDIAN);
-        new FrameEncoder()
-                .updateStampAndChecksums(
-                        copy,
-                        0,
-                        new FrameStamp(
-                                scan.segment(),
-                                corrupt.start(),
-                                header.durableEndOffset(),
-                                header.watermark()));
+        FrameStamp stamp =
+                new FrameStamp(
+                        scan.segment(),
+                        corrupt.start(),
+                        header.durableEndOffset(),
+                        header.watermark());
+        new FrameEncoder().updateStampAndChecksums(copy, 0, stamp);
         return copy.getInt(FrameLayout.HEADER_CHECKSUM_OFFSET) == header.storedHeaderChecksum()
                 && copy.getInt(FrameLayout.BODY_CHECKSUM_OFFSET) == header.storedBodyChecksum();
     }

@@ -2,6 +2,7 @@ package io.sierra.storage.healing;
 
 import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.io.FrameLayout;
 import io.sierra.storage.segment.CorruptRange;
@@ -62,12 +63,9 @@ final class SegmentCorruptionScan {
                     SegmentHeader.LENGTH_BYTES, dataEnd, device.describe(path) + " is missing");
             return scan;
         }
-        try (ValidFrameFinder search =
-                new ValidFrameFinder(
-                        scan.segment,
-                        bypassesCache
-                                ? device.openUncachedForReading(path)
-                                : device.openForReading(path))) {
+        DeviceFile file =
+                bypassesCache ? device.openUncachedForReading(path) : device.openForReading(path);
+        try (ValidFrameFinder search = new ValidFrameFinder(scan.segment, file)) {
             scan.readHeader(search, bucket.files().storeId());
             scan.readFrames(FrameWalk.upTo(search, dataEnd), dataEnd);
         }

@@ -281,17 +281,10 @@ final class SegmentHealer implements AutoCloseable {
                             && (wasPacked
                                     || features.isEnabled(FormatFeatures.ERASURES)
                                     || features.isEnabled(FormatFeatures.EXPIRED));
+            DeviceFile unpatched = original == null ? patch : original;
+            DeviceFile patched = new PatchedSegment(patch, unpatched, scan.corruptRanges());
             new SegmentEraser(scan.segment(), /* isErased= */ _ -> false, replaced::contains)
-                    .rewrite(
-                            new PatchedSegment(
-                                    patch,
-                                    original == null ? patch : original,
-                                    scan.corruptRanges()),
-                            scan.dataEnd(),
-                            nowNanos(),
-                            packs,
-                            device,
-                            path);
+                    .rewrite(patched, scan.dataEnd(), nowNanos(), packs, device, path);
         }
     }
 

@@ -326,12 +326,8 @@ public final class FileDevice implements Device {
 
     private String identityBeforeTime(String path) throws IOException {
         Path found = resolveDirectory(path);
-        return "%s, inode %s, made at "
-                .formatted(
-                        describe(path),
-                        FileAccess.isUnix(found)
-                                ? Files.getAttribute(found, "unix:ino")
-                                : "unknown");
+        Object inode = FileAccess.isUnix(found) ? Files.getAttribute(found, "unix:ino") : "unknown";
+        return "%s, inode %s, made at ".formatted(describe(path), inode);
     }
 
     /** Combines the inode, the length and the modification time. */
