@@ -150,7 +150,7 @@ final class DataLossPatchBuilder {
     }
 
     private static Position offlinePosition(int partitionId) {
-        return new Position(partitionId, 0, 0, 0, 0, 0, /* damaged= */ true);
+        return new Position(partitionId, 0, 0, 0, 0, 0, /* corrupted= */ true);
     }
 
     private void layOutEnd(Segment segment, long end, boolean zeroTheRest, long previousEnd) {

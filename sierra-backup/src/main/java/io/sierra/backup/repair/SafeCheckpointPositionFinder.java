@@ -58,7 +58,7 @@ final class SafeCheckpointPositionFinder {
 
     void onMark(SegmentId segment, Position marked) {
         Position recorded = log.mismatchReason(marked) == null ? withoutMark(marked) : null;
-        Mark mark = new Mark(recorded, log.endPosition(/* damaged= */ false));
+        Mark mark = new Mark(recorded, log.endPosition(/* corrupted= */ false));
         marks.put(segment, mark);
         replaceable.put(segment, mark);
     }
@@ -106,6 +106,6 @@ final class SafeCheckpointPositionFinder {
                 position.lastTerm(),
                 position.nextSequence(),
                 position.watermark(),
-                /* damaged= */ false);
+                /* corrupted= */ false);
     }
 }

@@ -107,7 +107,7 @@ public final class PreArchiveTombstoneApplier implements ColdStorageMover.Eraser
                         SegmentHeader.read(device, segment.next(), backup.storeId())
                                 .previousDataEnd(),
                         /* sha256= */ "",
-                        /* damages= */ List.of());
+                        /* corruptions= */ List.of());
         if (new SpooledErasureApplier(spool, backup, SegmentContentHints.NONE, BackupListener.NONE)
                 .applyTo(List.of(local), device)) {
             erased.add(segment);

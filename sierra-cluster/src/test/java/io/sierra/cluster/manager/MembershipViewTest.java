@@ -47,7 +47,7 @@ final class MembershipViewTest {
                                         0,
                                         0,
                                         /* clockAheadMillis= */ null,
-                                        /* refusal= */ "",
+                                        /* rejection= */ "",
                                         /* lag= */ null))
                         .toList();
         MembershipView nodes =

@@ -37,7 +37,7 @@ final class ZoneFailureToleranceTest {
                                         3,
                                         8,
                                         /* clockAheadMillis= */ null,
-                                        /* refusal= */ "",
+                                        /* rejection= */ "",
                                         /* lag= */ null))
                         .toList();
         return new ClusterStatus(

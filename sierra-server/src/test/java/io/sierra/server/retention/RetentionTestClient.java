@@ -135,10 +135,8 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
         int before = segments(bucket, node);
         passDays(1, clock, node);
         RealCluster.await("a segment ends", () -> segments(bucket, node) > before);
-        var _ =
-                ages(node)
-                        .checkClockAndRollSegments(); // so a later jump leaves the new segment's
-                                                      // age trusted
+        // A later jump then leaves the new segment's age trusted.
+        var _ = ages(node).checkClockAndRollSegments();
     }
 
     static int partitionOf(String stream, Node node) {

@@ -329,11 +329,11 @@ public final class PartitionLog {
                         term,
                         next.firstSequence(),
                         watermark.endSequence(),
-                        /* damaged= */ false);
+                        /* corrupted= */ false);
             }
             term = next.term();
         }
-        return entries.endPosition(/* damaged= */ false);
+        return entries.endPosition(/* corrupted= */ false);
     }
 
     /** Advances the watermark, making the committed events visible. */

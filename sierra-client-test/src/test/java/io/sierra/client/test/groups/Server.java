@@ -92,7 +92,7 @@ final class Server {
                 /* wantedCopies= */ 0,
                 PROTOCOL,
                 /* clockAheadMillis= */ null,
-                /* refusal= */ "",
+                /* rejection= */ "",
                 /* lag= */ null);
     }
 
