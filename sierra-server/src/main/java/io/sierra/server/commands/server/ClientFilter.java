@@ -112,11 +112,12 @@ final class ClientFilter {
     }
 
     private void takeSkipMe(String answer) {
-        switch (answer) {
-            case "yes" -> skipsMe = true;
-            case "no" -> skipsMe = false;
-            default -> throw new CommandRejectedException(SYNTAX);
-        }
+        skipsMe =
+                switch (answer) {
+                    case "yes" -> true;
+                    case "no" -> false;
+                    default -> throw new CommandRejectedException(SYNTAX);
+                };
     }
 
     private static boolean isNumber(String text) {
