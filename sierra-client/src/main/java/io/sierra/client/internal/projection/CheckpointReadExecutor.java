@@ -2,7 +2,7 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.internal.DaemonThreads;
 import java.util.concurrent.Callable;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -36,10 +36,18 @@ final class CheckpointReadExecutor {
 
     /** Returns the result of a read, or throws if the read fails or takes too long. */
     <T> T read(Callable<T> read, long timeoutNanos) throws Exception {
-        FutureTask<T> task = new FutureTask<>(read);
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Runnable task =
+                () -> {
+                    try {
+                        result.complete(read.call());
+                    } catch (Throwable e) {
+                        result.completeExceptionally(e);
+                    }
+                };
         threads.execute(task);
         try {
-            return task.get(Math.max(timeoutNanos, MIN_WAIT_NANOS), TimeUnit.NANOSECONDS);
+            return result.get(Math.max(timeoutNanos, MIN_WAIT_NANOS), TimeUnit.NANOSECONDS);
         } finally {
             threads.remove(task);
         }
