@@ -42,6 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A backup of a replica's files ends at its known commits. See {@link ReplicaHistory}. */
+@SystemTest
 final class UncommittedEntryBackupTest {
     private static final CommitKnowledge STOPPED = new CommitKnowledge.UnconfirmedNode("stopped");
 
@@ -245,7 +246,6 @@ final class UncommittedEntryBackupTest {
 
     @ParameterizedTest
     @CsvSource({"1, a", "2, ax", "3, axy"})
-    @SystemTest
     void repairOfRestoredStore_recoversOnlyTheRestoredEntries(long restoredEnd, String events)
             throws IOException {
         MemoryDevice disk = replicaAfter("^a.xyz");

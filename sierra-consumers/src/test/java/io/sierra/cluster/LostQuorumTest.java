@@ -6,13 +6,13 @@ import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@IntegrationTest
+@SystemTest
 final class LostQuorumTest {
     private static final ExpectedVersion ANY = new ExpectedVersion.Any();
 

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.SystemStreams;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@IntegrationTest
+@SystemTest
 final class ExpiryCheckTest extends AbstractTaskTest {
     private static final String FAIL = "sierra.fail.on.expired.events";
 

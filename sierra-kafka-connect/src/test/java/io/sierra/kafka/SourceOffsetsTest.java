@@ -3,7 +3,7 @@ package io.sierra.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-@IntegrationTest
+@SystemTest
 final class SourceOffsetsTest extends AbstractTaskTest {
     @Test
     void widenedFilter_needsAHigherVersionEachTime() throws Exception {

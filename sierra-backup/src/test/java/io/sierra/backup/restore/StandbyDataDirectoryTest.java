@@ -19,7 +19,6 @@ import io.sierra.storage.io.PathRemappingDevice;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -40,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@IntegrationTest
+@SystemTest
 final class StandbyDataDirectoryTest {
     private static final int PEOPLE = 12;
     private static final Optional<Instant> NEWEST = Optional.empty();
@@ -100,7 +99,6 @@ final class StandbyDataDirectoryTest {
 
     @ParameterizedTest
     @EnumSource
-    @SystemTest
     void runWithoutNews_needsNoSealedSegmentOfTheTarget(SegmentCodec codec) throws IOException {
         standby.store.trim(TRIMMED, standby.store.head(TRIMMED)); // packs the first segment
         standby.fold();
@@ -197,7 +195,6 @@ final class StandbyDataDirectoryTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"data.evts", "index.eidx", "partition.pidx", "stream.sidx"})
-    @SystemTest
     void corruptFile_isReplacedWithinAMonthOfDailyRuns(String name) throws IOException {
         standby.prepare();
         String path = new SegmentId(0, 3, 0).directory() + "/" + name;
@@ -236,7 +233,6 @@ final class StandbyDataDirectoryTest {
     /** The offsets are in the header, the checkpoint and the events. */
     @ParameterizedTest
     @ValueSource(ints = {20, 80, 400, 50_000})
-    @SystemTest
     void promotion_replacesACorruptSegmentBeforeAnErasure(int offset) throws IOException {
         standby.prepare();
         standby.disk.flipBits(TestStore.dataFile(0), offset, 1);
@@ -252,7 +248,6 @@ final class StandbyDataDirectoryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {400, 50_000})
-    @SystemTest
     void promotion_movesNoCorruptSegmentToColdStorage(int offset) throws IOException {
         standby.prepare();
         standby.disk.flipBits(TestStore.dataFile(0), offset, 1);
@@ -303,7 +298,6 @@ final class StandbyDataDirectoryTest {
                 "segments/0000000003/stream.sidx",
                 "prepared/0000000003.json"
             })
-    @SystemTest
     void lostOrTruncatedFile_isNoticedByThePromotion(String name) throws IOException {
         standby.prepare();
         String path = "buckets/00000/" + name;
@@ -460,7 +454,6 @@ final class StandbyDataDirectoryTest {
     }
 
     @Test
-    @SystemTest
     void powerLossAtAnyOperationOfAnUpdate() throws IOException {
         standby.useColdStorage(SegmentCodec.ZSTD);
         standby.prepare();

@@ -12,7 +12,6 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.CloneFixture;
 import io.sierra.storage.testing.DiskContentSearcher;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests which segments a node with a seed keeps when it clones a restored store. */
-@IntegrationTest
+@SystemTest
 final class CloneSeedTest {
     private final CloneCluster cluster = new CloneCluster();
 
@@ -107,7 +106,6 @@ final class CloneSeedTest {
     }
 
     @Test
-    @SystemTest
     void seededNode_isTheDonorOfTheNextSeed() throws IOException {
         CloneNode restored = addDonor(backups.restore(backupId, Storage.PLAIN));
         CloneNode second = add(backups.seed(Storage.COLD));
@@ -122,7 +120,6 @@ final class CloneSeedTest {
 
     @ParameterizedTest
     @CsvSource({"PLAIN, PLAIN", "COLD, PLAIN", "COLD, COLD"})
-    @SystemTest
     void erasureBeforeTheRestore_removesTheTextFromTheSeed(Storage ofSeed, Storage ofDonor)
             throws IOException {
         MemoryDevice seed = backups.seed(ofSeed);
@@ -139,7 +136,6 @@ final class CloneSeedTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PLAIN", "COLD"})
-    @SystemTest
     void erasureAfterTheRestore_removesTheTextFromTheSeed(Storage storage) throws IOException {
         CloneNode donor = addDonor(backups.restore(backupId, storage));
         donor.data.eraseSecret();

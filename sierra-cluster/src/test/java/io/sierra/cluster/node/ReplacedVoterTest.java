@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.testing.SimulationTrace;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -19,9 +18,9 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Replaces one of three disks, and then loses another node, in virtual time (rule M5). */
-@IntegrationTest
 @ParameterizedClass
 @MethodSource("seeds")
+@SystemTest
 final class ReplacedVoterTest {
     private static final int NODES = 3;
 
@@ -70,7 +69,6 @@ final class ReplacedVoterTest {
     }
 
     @Test
-    @SystemTest
     void newDisk_staysVoter_underLeaderThatKnowsOnlyTheOldDisk() throws IOException {
         replaced.unreachable = survivor;
         replaceDisk();

@@ -13,7 +13,6 @@ import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.testing.SimulationTrace;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -36,9 +35,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Starts a cluster whose node 0 was restored, in virtual time (rule M9). */
-@IntegrationTest
 @ParameterizedClass
 @MethodSource("seeds")
+@SystemTest
 final class RestoredClusterTest {
     private final SimulatedSite site;
     private List<SimulatedMachine> machines = List.of();
@@ -90,7 +89,6 @@ final class RestoredClusterTest {
 
     @ParameterizedTest
     @CsvSource({"2, 2", "3, 2", "3, 3", "5, 3"})
-    @SystemTest
     void majorityOfTheNodes_acknowledgesOnlyWithTwoCopies(int nodeCount, int started)
             throws IOException {
         SimulatedMachine restored = restore(nodeCount);
@@ -109,7 +107,6 @@ final class RestoredClusterTest {
     }
 
     @Test
-    @SystemTest
     void backupOfAClusterWithCells_servesWithAMajority_andGetsCellsWithAllNodes()
             throws IOException {
         SimulatedMachine restored = restore(7, FormatFeatures.CELLS);

@@ -17,7 +17,6 @@ import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.compaction.CompressionStatus;
 import io.sierra.storage.meta.BackupTimestampFiles;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the metrics and the console's start page report backups, erasures and groups. */
-@IntegrationTest
+@SystemTest
 final class MaintenanceStatusTest {
     private static final String GROUP = "<b>größe";
 
@@ -122,7 +121,6 @@ final class MaintenanceStatusTest {
     }
 
     @Test
-    @SystemTest
     void startPage_reportsOldBackupPendingErasuresAndStalledMembers() throws Exception {
         ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
@@ -149,7 +147,6 @@ final class MaintenanceStatusTest {
     }
 
     @Test
-    @SystemTest
     void namedPoller_appearsInTheMetricsAndTheConsole() throws Exception {
         client.call("EAPPEND", "a", "E");
         client.callWithText("EFEED", "NAME", GROUP);
@@ -179,7 +176,6 @@ final class MaintenanceStatusTest {
     }
 
     @Test
-    @SystemTest
     void parkedStream_isCountedAndCanBeRetriedOrSkippedFromTheConsole() throws Exception {
         String metric = "\nsierradb_group_set_aside_streams{group=\"" + GROUP + "\"} ";
         client.callWithText("EAPPEND", "<i>客户", "E");
@@ -210,7 +206,6 @@ final class MaintenanceStatusTest {
     }
 
     @Test
-    @SystemTest
     void unavailableColdStorage_isReportedInMetricsInfoAndConsole(@TempDir Path mountPoint)
             throws Exception {
         assertThat(metrics()).contains("\nsierradb_archive_failing 0.0\n");
@@ -234,7 +229,6 @@ final class MaintenanceStatusTest {
     }
 
     @Test
-    @SystemTest
     void compressedSizes_areReportedInMetricsInfoAndConsole(@TempDir Path other) throws Exception {
         stop();
         StoreOptions store = StoreOptions.defaults().withSegmentSizeBytes(128 << 10);
@@ -265,7 +259,6 @@ final class MaintenanceStatusTest {
 
     /** Simulates the cluster through the reply to EERASED. */
     @Test
-    @SystemTest
     void startPage_listsTheNodesWithPendingErasures() throws Exception {
         ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
         try (HeadlessBrowser browser = new HeadlessBrowser()) {

@@ -10,7 +10,7 @@ import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Sends every form of every command in {@code commands.json} with one long argument. */
-@IntegrationTest
+@SystemTest
 final class LongArgumentErrorTest {
     /** Well below the limit of {@code RespWriter}, which would hide an unshortened argument. */
     private static final int MAX_ERROR_BYTES = 1024;

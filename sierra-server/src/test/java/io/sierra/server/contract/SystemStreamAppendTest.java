@@ -14,7 +14,7 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests client appends to system streams, and stray events that older versions accepted. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
+@SystemTest
 class SystemStreamAppendTest {
     /** Uses one partition, so that every client key collides with the system streams. */
     private static final StoreOptions STORE =

@@ -9,13 +9,12 @@ import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.server.testing.ManualClock;
 import io.sierra.storage.meta.FormatFeatures;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-@IntegrationTest
+@SystemTest
 class DeletedGroupCleanerTest extends AbstractSingleNodeTest {
     private void clean() throws Exception {
         PolicyStore policies = new PolicyStore(server.node());
@@ -117,7 +116,6 @@ class DeletedGroupCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void storeWithoutTrims_getsItsFirstOnlyAfterManyDeletions() throws Exception {
         for (int i = 0; i < DeletedGroupCleaner.MIN_GROUPS_FOR_FIRST_TRIM; i++) {
             if (i == 3) {

@@ -8,7 +8,6 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the reason for a rejection lasts as long as its parked event, and no longer. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
+@SystemTest
 final class RejectionReasonTest extends AbstractSingleNodeTest {
     private static final String POLL = "EFEED GROUP g a NAMES 1 Placed ACK ";
 
@@ -112,7 +111,6 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void deletion_removesTheReasonsOfSnapshots() throws Exception {
         park("{a}~", "{a}kept~");
         calls.ok("EAPPEND {a} Noted");
@@ -124,7 +122,6 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void trim_removesOnlyTheReasonsOfTrimmedEvents() throws Exception {
         calls.ok("EAPPEND kept Noted");
         park("kept", "trimmed", "twice");
@@ -143,7 +140,6 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void retentionByAge_removesTheReasonsOfExpiredEvents() throws Exception {
         park("t-1", "t-{a}", "t-{a}~");
         calls.ok("EGROUP g FROM LATEST");
@@ -158,7 +154,6 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void erasureAfterATrim_removesTheReasonFromARestoredBackup() throws Exception {
         park("a");
         String first = run("backup", "target", "--address", address()).split("[ :]", -1)[1];
@@ -206,7 +201,6 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @ValueSource(strings = {"--dir", "--address"})
     void restore_keepsTheRejections_andRepeatsALaterErasure(String option) throws Exception {
         String source = option.equals("--dir") ? directory.toString() : address();
@@ -228,7 +222,6 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void importedErasure_removesARestoredReason() throws Exception {
         String erasures = home.resolve("erased.jsonl").toString();
         park("a");
@@ -272,7 +265,6 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void reason_survivesTheLossOfItsNode() throws Exception {
         try (RealCluster cluster = new RealCluster(home, 3, 3)) {
             cluster.startAll();

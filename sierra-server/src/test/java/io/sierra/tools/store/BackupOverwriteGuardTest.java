@@ -10,7 +10,6 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.meta.BackupKind;
 import io.sierra.storage.meta.BackupTimestampFiles;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which stores may write to the targets of an original store. */
-@IntegrationTest
+@SystemTest
 final class BackupOverwriteGuardTest {
     private static final String DRILL = "restored with --drill";
 
@@ -69,7 +68,6 @@ final class BackupOverwriteGuardTest {
     }
 
     @Test
-    @SystemTest
     void restoredCluster_takesOverThroughAnyNode_unlessItIsADrill() throws Exception {
         try (RealCluster cluster = new RealCluster(home.resolve("cluster"), 2, 2)) {
             succeed("restore log --drill --as-it-was --dir " + cluster.data(0));

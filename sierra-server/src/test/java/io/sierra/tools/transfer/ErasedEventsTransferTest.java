@@ -13,7 +13,7 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.tools.remote.Credentials;
 import io.sierra.tools.remote.RemoteBackupSource;
 import io.sierra.tools.remote.RemoteServer;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests export, import and network backup of erased events and their tombstones. */
-@IntegrationTest
+@SystemTest
 final class ErasedEventsTransferTest {
     private static final String STREAM = "größe-\"1";
 

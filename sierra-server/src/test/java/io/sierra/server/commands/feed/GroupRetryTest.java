@@ -12,8 +12,8 @@ import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the delivery, the limit and the storage of many failed streams against a single node. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
+@SystemTest
 final class GroupRetryTest {
     private static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
 
