@@ -17,6 +17,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -192,6 +193,7 @@ final class PartialReplicationTest {
     }
 
     @Test
+    @SystemTest
     void subscribe_onNodeWithoutReplica_deliversEachEventOnceAcrossFailover() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES, COPIES)) {
             cluster.startAll();

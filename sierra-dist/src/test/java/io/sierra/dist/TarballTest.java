@@ -116,6 +116,7 @@ class TarballTest {
     }
 
     @Test
+    @SystemTest
     void version_isTheSameEverywhere() throws Exception {
         assertThat(startPage("install.md"))
                 .contains(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,6 +44,7 @@ final class PermissionCheckTest extends AbstractTaskTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "deletions"})
+    @SystemTest
     void revokedPermission_failsTheRunningTaskWithoutALoss(String deletionsTopic) throws Exception {
         grant("+@read", "%R~a-*", "%R~b-*");
         worker.settings.put("sierra.stream.prefixes", "a-,b-");

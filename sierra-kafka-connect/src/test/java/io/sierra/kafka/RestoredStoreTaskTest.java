@@ -7,6 +7,7 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,7 @@ final class RestoredStoreTaskTest extends AbstractTaskTest {
     }
 
     @Test
+    @SystemTest
     void discardedUnpublishedEvent_letsTheTaskContinueAcrossTheJump() throws Exception {
         call("EAPPEND", "kept:{t}", "E");
         backUp();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -215,6 +216,7 @@ final class SierraSourceTaskTest extends AbstractTaskTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void unacknowledgedRecords_pauseTheTask(boolean areDroppedInTransaction) throws Exception {
         for (int i = 0; i < 35; i++) {
             call("EAPPEND", "a", "E", "PAYLOAD", new byte[1_000_000]);

@@ -3,6 +3,7 @@ package io.sierra.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.client.SierraClient;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -54,6 +55,7 @@ class ConnectionTest extends AbstractStarterTest {
     }
 
     @Test
+    @SystemTest
     void sslBundle_connectsByTls(@TempDir Path folder) throws Exception {
         String keys = folder.resolve("keys.p12").toString();
         String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();

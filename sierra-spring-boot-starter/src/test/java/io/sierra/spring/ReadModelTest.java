@@ -242,6 +242,7 @@ class ReadModelTest extends AbstractStarterTest {
     }
 
     @Test
+    @SystemTest
     void rebuild_restartsAProjectionThatHasLostItsCheckpoints() {
         append("a", new Placed("c", 3));
         sql.sql("INSERT INTO totals VALUES ('', 3)").update();

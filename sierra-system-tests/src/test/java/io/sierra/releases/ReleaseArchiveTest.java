@@ -3,7 +3,6 @@ package io.sierra.releases;
 import io.sierra.releases.Release.Feature;
 import io.sierra.server.cli.InProcessCommand;
 import io.sierra.testing.ConcurrentCloser;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -11,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -33,12 +31,6 @@ class ReleaseArchiveTest {
     static Stream<Release> withRestoredClusters() {
         return Stream.of(Release.values())
                 .filter(release -> release.has(Feature.RESTORED_CLUSTERS));
-    }
-
-    @Test
-    @IntegrationTest
-    void storeOfLatestReleaseContinues() throws Exception {
-        storeContinues(List.of(Release.values()).getLast());
     }
 
     @SystemTest

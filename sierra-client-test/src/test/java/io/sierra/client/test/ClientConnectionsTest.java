@@ -224,6 +224,7 @@ class ClientConnectionsTest {
     }
 
     @Test
+    @SystemTest
     void connect_triesAllIpAddressesOfHost(@TempDir Path folder) throws Exception {
         Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.2 db\n127.0.0.1 db\n");
         Process program =

@@ -9,6 +9,7 @@ import io.sierra.client.Jackson3Codec;
 import io.sierra.client.SierraClient;
 import io.sierra.client.TypedEvents;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -37,6 +38,7 @@ class CommandBurstTest {
     }
 
     @Test
+    @SystemTest
     void sharedHandler_storesEveryCommand() {
         var handler = events.handler(NEXT_SEAT);
 

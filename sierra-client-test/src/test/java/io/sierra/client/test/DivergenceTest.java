@@ -25,6 +25,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetAddress;
@@ -293,6 +294,7 @@ class DivergenceTest {
     }
 
     @Test
+    @SystemTest
     void reactions_areToldHowToRecover(@TempDir Path folder) throws Exception {
         Appended backup = place(2);
         Subscription inFile = totals.forEach(folder, _ -> {});

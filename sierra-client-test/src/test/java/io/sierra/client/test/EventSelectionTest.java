@@ -22,6 +22,7 @@ import io.sierra.client.test.runtime.SimulatedClock;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -301,6 +302,7 @@ class EventSelectionTest {
     }
 
     @Test
+    @SystemTest
     void oldReleaseInstance_isStandbyWhileNewReleaseRuns() throws SQLException {
         Subscription old = start(oldRelease.shareBy(database()));
         awaitPast(old, append("a", new NewEvent.Placed()));

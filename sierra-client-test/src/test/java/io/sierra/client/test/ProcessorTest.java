@@ -159,6 +159,7 @@ class ProcessorTest {
     }
 
     @Test
+    @SystemTest
     void intoSql_brokenConnectionsAndCompetingInstances_appliesEachEventOnce() throws SQLException {
         DataSource faulty = FaultyDatabase.of(database, new Random(42));
         try (var _ = totals.intoSql(faulty, ProcessorTest::count);
@@ -275,6 +276,7 @@ class ProcessorTest {
     }
 
     @Test
+    @SystemTest
     void failingEvents_areParkedOnlyIfOtherEventsSucceed() throws SQLException {
         Map<String, Integer> attempts = new ConcurrentHashMap<>();
         List<Appended> stored = new ArrayList<>(append(1));
@@ -336,6 +338,7 @@ class ProcessorTest {
     }
 
     @Test
+    @SystemTest
     void close_unblocksAwaitPast() throws Exception {
         CountDownLatch isRunning = new CountDownLatch(1);
         List<Appended> stored = append(1);

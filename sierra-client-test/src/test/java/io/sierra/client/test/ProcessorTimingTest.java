@@ -17,6 +17,7 @@ import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedClock;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -96,6 +97,7 @@ class ProcessorTimingTest {
 
     @ParameterizedTest
     @CsvSource({"projection, 2000", "time order, 2000", "stream, 2000", "projection, 4000"})
+    @SystemTest
     void slowReplies_doNotCauseReconnectLoop(String kind, int latencyMillis) {
         Appended last = append(PAID, PAID);
         Scheduler.process().latencyMillis = latencyMillis / 2; // in each direction

@@ -20,6 +20,7 @@ import io.sierra.client.test.runtime.SimulatedClock;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.sql.Connection;
@@ -358,6 +359,7 @@ class ReplayTest {
      * Counts transactions between lease renewals, so that the speed of the machine is irrelevant.
      */
     @Test
+    @SystemTest
     void idleProcessors_shareTransactions_andStoreNothingForFilteredEvents() throws Exception {
         AtomicInteger transactions = new AtomicInteger();
         DataSource counted = FaultyDatabase.before(database, transactions::incrementAndGet);

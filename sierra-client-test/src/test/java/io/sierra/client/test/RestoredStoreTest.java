@@ -65,6 +65,7 @@ class RestoredStoreTest {
     }
 
     @Test
+    @SystemTest
     void consumersOfDiscardedEvents_stop_althoughThePartitionHasGrown() throws Exception {
         DataSource database = TestDatabases.openH2();
         append("Kept");

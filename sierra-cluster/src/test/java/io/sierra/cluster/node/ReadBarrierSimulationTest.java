@@ -12,6 +12,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.testing.SimulationTrace;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -293,6 +294,7 @@ final class ReadBarrierSimulationTest {
     }
 
     @Test
+    @SystemTest
     void deposedLeader_failsReadsAtTheTimeoutAndThenPromptly() throws IOException {
         formCluster(3, 1);
         SimulatedClusterNode deposed = leader();

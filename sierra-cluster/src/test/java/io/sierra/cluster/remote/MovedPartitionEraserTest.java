@@ -29,6 +29,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.HistoryIdFile;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -81,6 +82,7 @@ final class MovedPartitionEraserTest {
     /** Nodes 0 and 1 have lost the tombstone, and only node 2 has it. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void lostTombstone_isAppliedFromAnyOtherReplica_andCompacted(boolean isTrim) throws Exception {
         StoreOptions options = OPTIONS.withEraseDelayMillis(3_600_000);
         MemoryDevice disk = new MemoryDevice();

@@ -2,6 +2,7 @@ package io.sierra.cluster.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -39,6 +40,7 @@ class JGroupsStackBuilderTest {
     }
 
     @Test
+    @SystemTest
     void separatelyStartedNodes_mergeDespiteSlowNetwork() throws Exception {
         List<DISCARD> cuts = new ArrayList<>();
         for (int node = 0; node < NODES; node++) {

@@ -24,6 +24,7 @@ import io.sierra.storage.read.FirstEventReader;
 import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -237,6 +238,7 @@ final class GroupStateStreamTest {
     }
 
     @Test
+    @SystemTest
     void slowChange_claimsTheStream_andItsAbandonedClaimExpires() throws Exception {
         fail(0, 2_001);
         GroupStateStream slow = otherNode();

@@ -22,6 +22,7 @@ import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.ScanSkipBudget;
 import io.sierra.storage.testing.SteppedStore;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -87,6 +88,7 @@ final class CompletenessGuardTest {
     }
 
     @Test
+    @SystemTest
     void gapsThatExceedAPage_arePassedOnlyIfUnrelated() throws IOException {
         for (int i = 0; i < ScanSkipBudget.SLICE_STEPS * 3 / 200; i++) {
             append("old-1", 100);

@@ -313,6 +313,7 @@ final class AdminListenerTest {
     }
 
     @Test
+    @SystemTest
     void blockedScrape_delaysNoHealthCheck_andKeepsTheOrderOfResponses() throws Exception {
         CompletableFuture<Boolean> started = new CompletableFuture<>();
         CompletableFuture<Boolean> released = new CompletableFuture<>();

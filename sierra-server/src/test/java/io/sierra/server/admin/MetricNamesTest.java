@@ -2,7 +2,8 @@ package io.sierra.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ReadsManual;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that the dashboard, alerts and manual refer only to metrics that the server or a standby
  * exports.
  */
-@IntegrationTest
+@ReadsManual
 final class MetricNamesTest {
     private static final List<String> REFERENCING_FILES =
             List.of(
@@ -33,6 +34,7 @@ final class MetricNamesTest {
     @TempDir Path directory;
 
     @Test
+    @SystemTest
     void referencedMetrics_areExported() throws Exception {
         Set<String> exported =
                 namesIn(

@@ -81,6 +81,7 @@ final class StreamGroupOverviewTest {
     }
 
     @Test
+    @SystemTest
     void metrics_includeAGroupUnusedSinceTheRestart() throws InterruptedException {
         RealCluster.await("it is loaded", () -> hasMetric("lag", 4));
 

@@ -8,6 +8,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -153,6 +154,7 @@ class HashTagTest extends AbstractServerTest<RealServer> {
 
     /** An older store derived the key from the whole stream id, or let the client choose. */
     @Test
+    @SystemTest
     void importOfOlderExport_derivesPartitionKeysFromTags() throws IOException {
         String[] lines = {
             line("{order-1}", "c50a2b9c-7a2f-5bb4-8f8a-1b1d5b2f5b6e"),

@@ -267,6 +267,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void groupStreams_areTrimmedToNewestStates_onlyIfRetentionIsEnabled() throws Exception {
         try (RetentionTestClient member = new RetentionTestClient(server.connect())) {
             member.ok("HELLO 3");

@@ -101,6 +101,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void completePoll_failsOnlyIfThePolicyHasExpiredAnUnreadEvent() throws Exception {
         calls.ok("ERETAIN t-* DAYS 1");
         calls.append("t-{a}", 1);

@@ -9,6 +9,7 @@ import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.RealServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.transfer.RejectingProxy;
 import java.io.IOException;
@@ -69,6 +70,7 @@ final class RemoteBackupSourceTest {
     }
 
     @Test
+    @SystemTest
     void backupAndExport_passManyExpiredEventsInSeveralRequests(@TempDir Path directory)
             throws IOException {
         int expired = 25_000;

@@ -43,6 +43,7 @@ final class ImportPartitionKeyTest {
     /** Each bit of {@code keyed} gives one line a key. */
     @ParameterizedTest
     @ValueSource(strings = {"order-", "{order}-"})
+    @SystemTest
     void erasureAndSnapshot_followTheRenumberedLines(String prefix) throws IOException {
         for (int keyed = 0; keyed < 16; keyed++) {
             String stream = prefix + keyed;

@@ -88,6 +88,7 @@ class S3HttpClientTest {
     }
 
     @Test
+    @SystemTest
     void privateAuthority_isTrustedOnlyThroughTheBundle() throws Exception {
         TestTlsIdentity identity = TestTlsIdentity.create(directory, "store");
         String endpoint =

@@ -24,6 +24,7 @@ class GroupSimulationTest {
 
     /** A partition moves while a member that holds a stream extends its page past the timeout. */
     @Test
+    @SystemTest
     void acknowledgementAfterAnExtensionAndARebalance_keepsTheHolds() {
         assertPasses(LongStream.of(1886359300483317967L));
     }

@@ -80,6 +80,7 @@ final class FeedClusterTest {
     }
 
     @Test
+    @SystemTest
     void replay_returnsNoEventThatWasErasedAfterItWasReadAhead(@TempDir Path directory)
             throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 2, 1)) {
