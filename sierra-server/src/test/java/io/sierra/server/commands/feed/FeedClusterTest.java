@@ -11,11 +11,13 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
@@ -68,7 +70,7 @@ final class FeedClusterTest {
             try (FeedClient writer = new FeedClient(cluster.connect(0));
                     FeedClient consumer = new FeedClient(cluster.connect(1))) {
                 String token = consumer.drain("").token();
-                List<String> streams = GroupConsumer.appendStreams(writer, "order-", 12);
+                List<String> streams = appendInDistinctMilliseconds(writer, 12);
 
                 for (String stream : streams) {
                     Page page = consumer.poll(token, "COUNT", 1);
@@ -87,7 +89,7 @@ final class FeedClusterTest {
             cluster.startAll();
             try (FeedClient writer = new FeedClient(cluster.connect(0));
                     FeedClient consumer = new FeedClient(cluster.connect(1))) {
-                List<String> streams = GroupConsumer.appendStreams(writer, "order-", 40);
+                List<String> streams = appendInDistinctMilliseconds(writer, 40);
                 Page page = consumer.poll("", "COUNT", 4, "BLOCK", 10_000);
                 for (int next = 4; next < streams.size(); next += 4) {
                     writer.run("EERASE", streams.get(next + 1), "-", "+");
@@ -253,5 +255,19 @@ final class FeedClusterTest {
                         .startsWith("DIVERGED");
             }
         }
+    }
+
+    /** Two leaders order their events only by the millisecond. */
+    private static List<String> appendInDistinctMilliseconds(FeedClient writer, int count)
+            throws IOException {
+        List<String> streams = IntStream.range(0, count).mapToObj(i -> "order-" + i).toList();
+        for (String stream : streams) {
+            writer.append(stream, "E");
+            long acknowledgedMillis = System.currentTimeMillis();
+            while (System.currentTimeMillis() == acknowledgedMillis) {
+                Thread.onSpinWait();
+            }
+        }
+        return streams;
     }
 }
