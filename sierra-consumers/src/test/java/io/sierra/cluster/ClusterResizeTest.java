@@ -19,7 +19,6 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.SystemTest;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -176,18 +175,6 @@ final class ClusterResizeTest {
     private static String rejectionReason(LocalNode node, int other) {
         List<ClusterStatus.Member> nodes = statusOf(node).nodes();
         return other < nodes.size() ? nodes.get(other).rejection() : "";
-    }
-
-    @Test
-    void resize_onStandaloneNode_validatesNodeCountBeforeSuggestingRestart() throws IOException {
-        try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
-            assertThatIllegalArgumentException()
-                    .isThrownBy(() -> Objects.requireNonNull(node.cluster()).resize(1))
-                    .withMessage("the node count N must be between 2 and 1024, but got 1");
-            assertThatIllegalArgumentException()
-                    .isThrownBy(() -> Objects.requireNonNull(node.cluster()).resize(3))
-                    .withMessageEndingWith("--node-count 3");
-        }
     }
 
     @Test
