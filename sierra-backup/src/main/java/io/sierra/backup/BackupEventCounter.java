@@ -31,12 +31,13 @@ public final class BackupEventCounter {
 
     /** Returns the number of sequences outside jumps; an upper bound if a segment is unreadable. */
     public long count(BackupManifest backup) {
-        BackupPositions ends = new BackupPositions(backup);
+        Map<Integer, Long> ends = new HashMap<>();
+        backup.partitions().forEach(end -> ends.put(end.partitionId(), end.events()));
         long count = 0;
         for (int bucketId = 0; bucketId < backup.store().bucketCount(); bucketId++) {
             long sequences =
                     backup.store().partitioning().partitionsOf(bucketId).stream()
-                            .mapToLong(ends::endSequenceOf)
+                            .mapToLong(id -> ends.getOrDefault(id, 0L))
                             .sum();
             count += sequences;
             try {

@@ -34,7 +34,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -412,9 +414,10 @@ public final class BackupTarget implements AutoCloseable {
         if (!isPartial(later.id())) {
             return true;
         }
-        BackupPositions ends = new BackupPositions(later);
+        Map<Integer, Long> ends = new HashMap<>();
+        later.partitions().forEach(end -> ends.put(end.partitionId(), end.events()));
         return earlier.partitions().stream()
-                .allMatch(end -> ends.endSequenceOf(end.partitionId()) >= end.events());
+                .allMatch(end -> ends.getOrDefault(end.partitionId(), 0L) >= end.events());
     }
 
     void markLagging(String id, Set<Integer> partitionIds) throws IOException {
