@@ -18,6 +18,7 @@ import java.util.UUID;
  * A snapshot of the partitions and positions assigned to a consumer group member, from which one
  * {@code EFEED GROUP} request reads its events.
  *
+ * @param startMillis the group's start; see {@link PollingMember#startMillis}
  * @param cursor the number of events that the member has delivered
  * @param isBalanced false while partitions are moving between members
  * @param startsAfterExpired true if the page must report expired events before its start
@@ -26,6 +27,7 @@ import java.util.UUID;
 public record MemberAssignment(
         UUID member,
         Snapshot state,
+        long startMillis,
         long cursor,
         boolean isBalanced,
         boolean startsAfterExpired,

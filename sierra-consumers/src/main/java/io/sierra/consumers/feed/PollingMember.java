@@ -243,6 +243,7 @@ public final class PollingMember extends AbstractGroupMember
         return new MemberAssignment(
                 id,
                 tracker.currentState(),
+                startMillis(),
                 cursor,
                 isBalanced,
                 startsAfterExpired,

@@ -61,12 +61,14 @@ public final class GroupAdmin {
     public void resetCheckpoints(String name, GroupManager.Start start)
             throws GroupException, IOException {
         GroupStateStream stream = existing(name);
+        long startMillis = GroupOptions.newStartMillis();
         long[] positions = start.positions();
         stream.change(group -> {
             ConsumerGroup next = group.resetCheckpoints(positions);
             stream.setOptions(
                     stream.options()
                             .startedWith(stream.options().filter())
+                            .withStart(startMillis)
                             .with(stream.options().history().movedTo(next)));
             return next;
         });

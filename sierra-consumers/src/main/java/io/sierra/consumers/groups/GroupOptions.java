@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * backoff, the version and history of its filter, and its members' timeout extensions.
  *
  * @param isUnstarted true until the first member or a reset chooses the checkpoints
+ * @param startMillis when the checkpoints were chosen. The group receives the events of later trims
+ *     until compaction. 0 if a release before 0.12.0 has stored the group
  * @param backoffMillis the first delay of the {@link RedeliveryBackoff}
  * @param extensions the latest request for more time, by member id
  * @param trial null if the filter is established; see {@link FilterChangeGuard}
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 record GroupOptions(
         FilterOptions filter,
         boolean isUnstarted,
+        long startMillis,
         long backoffMillis,
         Map<String, Extension> extensions,
         FilterRollbackHistory history,
@@ -32,6 +35,7 @@ record GroupOptions(
             new GroupOptions(
                     FilterOptions.NONE,
                     /* isUnstarted= */ false,
+                    /* startMillis= */ 0,
                     GroupManager.DEFAULT_BACKOFF_MILLIS,
                     Map.of(),
                     FilterRollbackHistory.NONE,
@@ -48,10 +52,25 @@ record GroupOptions(
      */
     record Trial(long startMillis, GroupFilter replaced) {}
 
+    /**
+     * Returns the start for checkpoints that are chosen next. It is compared with the timestamps of
+     * tombstones, and so comes from the system clock. It lies in a new millisecond, because a trim
+     * in the millisecond of the start counts as later.
+     */
+    static long newStartMillis() {
+        try {
+            Thread.sleep(1);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+        return System.currentTimeMillis();
+    }
+
     GroupOptions startedWith(FilterOptions newFilter) {
         return new GroupOptions(
                 newFilter,
                 /* isUnstarted= */ false,
+                startMillis,
                 backoffMillis,
                 extensions,
                 history,
@@ -59,9 +78,21 @@ record GroupOptions(
                 rewind);
     }
 
+    GroupOptions withStart(long millis) {
+        return new GroupOptions(
+                filter, isUnstarted, millis, backoffMillis, extensions, history, trial, rewind);
+    }
+
     GroupOptions withBackoff(long millis, boolean isNewGroup) {
         return new GroupOptions(
-                filter, isUnstarted || isNewGroup, millis, extensions, history, trial, rewind);
+                filter,
+                isUnstarted || isNewGroup,
+                startMillis,
+                millis,
+                extensions,
+                history,
+                trial,
+                rewind);
     }
 
     GroupOptions with(UUID member, Extension extension, ConsumerGroup group) {
@@ -69,22 +100,44 @@ record GroupOptions(
         more.keySet()
                 .retainAll(group.members().stream().map(each -> each.id().toString()).toList());
         more.put(member.toString(), extension);
-        return new GroupOptions(filter, isUnstarted, backoffMillis, more, history, trial, rewind);
+        return new GroupOptions(
+                filter, isUnstarted, startMillis, backoffMillis, more, history, trial, rewind);
     }
 
     GroupOptions with(FilterRollbackHistory newHistory) {
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, extensions, newHistory, trial, rewind);
+                filter,
+                isUnstarted,
+                startMillis,
+                backoffMillis,
+                extensions,
+                newHistory,
+                trial,
+                rewind);
     }
 
     GroupOptions withTrial(@Nullable Trial newTrial) {
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, extensions, history, newTrial, rewind);
+                filter,
+                isUnstarted,
+                startMillis,
+                backoffMillis,
+                extensions,
+                history,
+                newTrial,
+                rewind);
     }
 
     GroupOptions withRewind(GroupProblemReport.@Nullable Rewind newRewind) {
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, extensions, history, trial, newRewind);
+                filter,
+                isUnstarted,
+                startMillis,
+                backoffMillis,
+                extensions,
+                history,
+                trial,
+                newRewind);
     }
 
     boolean isOnTrial() {

@@ -211,6 +211,9 @@ public final class GroupStateCodec {
                                 .put("version", each.version())
                                 .put("ms", each.millis()));
 
+        if (options.startMillis() != 0) {
+            out.put("start", options.startMillis());
+        }
         Trial trial = options.trial();
         if (trial != null) {
             out.put("trial_since", trial.startMillis());
@@ -312,6 +315,7 @@ public final class GroupStateCodec {
                         options.path("filter_version").asLong(),
                         options.path("erasures").asBoolean()),
                 options.path("unstarted").asBoolean(),
+                options.path("start").asLong(),
                 options.path("backoff").asLong(GroupManager.DEFAULT_BACKOFF_MILLIS),
                 extensions,
                 new FilterRollbackHistory(

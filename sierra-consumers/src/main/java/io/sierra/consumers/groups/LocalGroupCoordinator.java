@@ -278,6 +278,9 @@ final class LocalGroupCoordinator {
                 RejectionReasonWriter.store(read, stream.node(), stream.group(), clock.millis());
         leaving.put(member.id(), member); // a failed append may still have been stored
         stream.createOrChange(known -> {
+            if (known == null || stream.options().isUnstarted()) {
+                stream.setOptions(stream.options().withStart(GroupOptions.newStartMillis()));
+            }
             ConsumerGroup group =
                     known == null
                             ? ConsumerGroup.startingAt(
@@ -804,6 +807,7 @@ final class LocalGroupCoordinator {
         if (isPaused(member, group)) {
             member.setPaused(true); // resuming must wait until the member has the assignment
         }
+        member.setStartMillis(stream.options().startMillis());
         member.setAlreadyHandledFilter(stream.options().history()::hasHandled);
         member.assign(group.partitionsOf(member.id()), group.generation(), group.partitions());
         member.revokePartitions(group.partitionsToMove(member.id(), member.holdRequest()));

@@ -29,6 +29,7 @@ final class MemberAssignmentTest {
                 new MemberAssignment(
                         new UUID(0, 0),
                         tracker.currentState(),
+                        /* startMillis= */ 0,
                         /* cursor= */ 1,
                         /* isBalanced= */ false,
                         /* startsAfterExpired= */ false,

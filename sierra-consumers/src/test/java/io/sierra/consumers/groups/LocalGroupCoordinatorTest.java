@@ -264,6 +264,7 @@ final class LocalGroupCoordinatorTest {
         final GroupFilter filter;
         SortedMap<Integer, Long> partitions = new TreeMap<>();
         long generation = -1;
+        long startMillis;
         boolean isExcluded;
         boolean hasMoved;
         boolean isTimedOut;
@@ -322,6 +323,11 @@ final class LocalGroupCoordinatorTest {
 
         @Override
         public void setPaused(boolean isPaused) {}
+
+        @Override
+        public void setStartMillis(long millis) {
+            startMillis = millis;
+        }
 
         @Override
         public void setAlreadyHandledFilter(Predicate<EventView> isHandled) {}
@@ -651,6 +657,24 @@ final class LocalGroupCoordinatorTest {
         runRelease(1, /* next= */ 9);
 
         assertThat(joinRelease(2).partitions.values()).containsOnly(start);
+    }
+
+    @Test
+    void start_isChosenWithTheCheckpoints_andSurvivesOtherChanges() throws Exception {
+        try (GroupManager groups = new GroupManager(node)) {
+            groups.admin().setRetryPolicy("g", /* max= */ 3, /* backoffMillis= */ 1);
+            long createdMillis = System.currentTimeMillis();
+            long startMillis = joinRelease(1).startMillis;
+            assertThat(startMillis).isGreaterThan(createdMillis);
+
+            groups.admin().setRetryPolicy("g", /* max= */ 4, /* backoffMillis= */ 1);
+            TestMember member = joinRelease(2);
+            assertThat(member.startMillis).isEqualTo(startMillis);
+
+            groups.admin().resetCheckpoints("g", () -> new long[store.partitionIds().length]);
+            group.reconcile();
+            assertThat(member.startMillis).isGreaterThan(startMillis);
+        }
     }
 
     @Test

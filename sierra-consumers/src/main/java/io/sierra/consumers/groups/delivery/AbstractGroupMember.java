@@ -58,6 +58,7 @@ public abstract class AbstractGroupMember implements GroupMember {
 
     @Published private volatile Predicate<EventView> isHandled = _ -> false;
 
+    @Published private volatile long startMillis;
     private final Map<RetryReader.Source, Long> unreadableRetries = new ConcurrentHashMap<>();
 
     // ---- State of the group thread
@@ -147,6 +148,14 @@ public abstract class AbstractGroupMember implements GroupMember {
         return isHandled.test(event);
     }
 
+    /**
+     * Returns the group's start: trims before it hide their events from the group. It is set before
+     * the first assignment, and changes only before the assignment of a new generation.
+     */
+    public final long startMillis() {
+        return startMillis;
+    }
+
     /** Returns a reader for one batch of retries. */
     public final RetryReader retryReader(
             RetryQuota offer, EventFilter wanted, RetryReader.Sink sink) {
@@ -209,6 +218,11 @@ public abstract class AbstractGroupMember implements GroupMember {
             lastRevoke = null;
             send(instruction);
         }
+    }
+
+    @Override
+    public void setStartMillis(long millis) {
+        startMillis = millis;
     }
 
     @Override

@@ -79,6 +79,9 @@ public interface GroupMember {
     /** Suspends or resumes all deliveries, which delays the redelivery of a failed event. */
     void setPaused(boolean isPaused);
 
+    /** Sets the group's start, before the assignment of each generation. */
+    void setStartMillis(long startMillis);
+
     /** Names the events that members have already handled under another filter. */
     void setAlreadyHandledFilter(Predicate<EventView> isHandled);
 
