@@ -2,15 +2,18 @@ package io.sierra.cluster;
 
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.consistency.ConsistentCut;
+import io.sierra.cluster.membership.ProtocolVersionRange;
 import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.StoreStatus;
+import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.erase.DeliveryMark;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.RestoreState;
 import java.io.IOException;
@@ -97,6 +100,22 @@ public interface Node extends AutoCloseable {
 
     /** Returns the node's cluster; null on a single server, whose reads are never stale. */
     @Nullable Cluster cluster();
+
+    /** Returns true if every node has confirmed a protocol version. Never blocks. */
+    default boolean isProtocolConfirmed(int protocol) {
+        Cluster cluster = cluster();
+        return cluster == null || cluster.isProtocolConfirmed(protocol);
+    }
+
+    /** Returns true if new trims are deliverable, because every node can deliver their events. */
+    default boolean deliversTrims() {
+        return isProtocolConfirmed(ProtocolVersionRange.DELIVERABLE_TRIMS);
+    }
+
+    /** Returns a new tombstone as this node must append it; see {@link #deliversTrims}. */
+    default NewEvent markIfDeliverable(NewEvent tombstone) {
+        return deliversTrims() ? DeliveryMark.addTo(tombstone) : tombstone;
+    }
 
     StoreStatus storeStatus();
 

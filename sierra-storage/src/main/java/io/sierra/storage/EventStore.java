@@ -12,6 +12,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.erase.DeliveryMark;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.DataDirectory;
 import io.sierra.storage.meta.DirectoryRole;
@@ -313,7 +314,7 @@ public final class EventStore implements AutoCloseable {
                         (tombstone, checks) ->
                                 writers.append(
                                         tombstone.partitionKey(),
-                                        List.of(tombstone.event()),
+                                        List.of(DeliveryMark.addTo(tombstone.event())),
                                         checks));
         if (outcome != null && outcome.result() instanceof AppendResult.Refused(Failure failure)) {
             throw new IOException("nothing was %s: %s".formatted(effect, failure));

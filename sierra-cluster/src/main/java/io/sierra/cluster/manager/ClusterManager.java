@@ -357,6 +357,11 @@ public final class ClusterManager {
         return partitions.currentConflicts();
     }
 
+    /** Returns true if every node has confirmed a protocol version. Thread-safe. */
+    public boolean isProtocolConfirmed(int protocol) {
+        return protocols.includes(protocol);
+    }
+
     public void onProtocolAgreement(byte[] message) {
         thread.execute(() -> protocols.onMessage(message));
     }

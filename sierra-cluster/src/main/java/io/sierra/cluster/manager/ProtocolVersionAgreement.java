@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.membership.ClusterStateFile;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * <p>Each node stores the agreement and sends it to its peers, so the agreement survives restarts,
  * outages and replaced disks. Unlike a store feature, the agreement prevents no downgrade.
  *
- * <p>Confined to the {@link ClusterThread}.
+ * <p>Confined to the {@link ClusterThread}, except for {@link #includes}.
  */
 public final class ProtocolVersionAgreement {
     private static final Logger LOG = LoggerFactory.getLogger(ProtocolVersionAgreement.class);
@@ -37,7 +38,7 @@ public final class ProtocolVersionAgreement {
     /** By node, the last version announced since the agreement last changed. */
     private final Map<Integer, Integer> confirmed = new HashMap<>();
 
-    private State state = new State(null, 0, 0);
+    @Published private volatile State state = new State(null, 0, 0);
     private @Nullable State saved;
     private boolean hasWarned;
 

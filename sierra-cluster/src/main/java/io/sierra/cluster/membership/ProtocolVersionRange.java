@@ -12,8 +12,11 @@ package io.sierra.cluster.membership;
  * @param oldest oldest supported version
  */
 public record ProtocolVersionRange(int newest, int oldest) {
+    /** The version from which consumers have a start, and trims are deliverable. */
+    public static final int DELIVERABLE_TRIMS = 15;
+
     /** The range that this release supports. */
-    public static final ProtocolVersionRange OWN = new ProtocolVersionRange(14, 14);
+    public static final ProtocolVersionRange OWN = new ProtocolVersionRange(15, 14);
 
     /** The first release that supports the oldest version of {@link #OWN}. */
     private static final String OLDEST_RELEASE = "0.11.0";

@@ -19,6 +19,9 @@ public interface Cluster {
 
     ClusterStatus status();
 
+    /** Returns true if every node has confirmed a protocol version. Never blocks. */
+    boolean isProtocolConfirmed(int protocol);
+
     /** Returns the zones and cells, and the operations that change them. */
     TopologyAdmin topology();
 

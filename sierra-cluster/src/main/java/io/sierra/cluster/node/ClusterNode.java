@@ -142,6 +142,11 @@ public final class ClusterNode implements Cluster {
     }
 
     @Override
+    public boolean isProtocolConfirmed(int protocol) {
+        return components.manager.isProtocolConfirmed(protocol);
+    }
+
+    @Override
     public TopologyAdmin topology() {
         return components.manager.admin();
     }

@@ -71,6 +71,7 @@ final class ClusterReader implements NodeReader {
     private final NodeReader nearby;
     private final NodeReader withoutRetries;
     private final @Nullable PrefetchedScans prefetched;
+    private final long startMillis;
 
     /** Creates a reader that waits up to {@code timeout} for other nodes. */
     ClusterReader(
@@ -89,6 +90,7 @@ final class ClusterReader implements NodeReader {
         this.timeout = timeout;
         this.onEndAdvanced = onEndAdvanced;
         this.prefetched = null;
+        this.startMillis = ScanRange.NO_START;
         this.jumps = new SequenceJumpCache(id -> known.readRouteOf(id) == Route.FAILED);
         this.root = this;
         this.nearby = new ClusterReader(this, /* others= */ null, Duration.ZERO, null);
@@ -101,6 +103,16 @@ final class ClusterReader implements NodeReader {
             @Nullable RemoteReadClient others,
             Duration timeout,
             @Nullable PrefetchedScans prefetched) {
+        this(parent, others, timeout, prefetched, parent.startMillis);
+    }
+
+    private ClusterReader(
+            ClusterReader parent,
+            @Nullable RemoteReadClient others,
+            Duration timeout,
+            @Nullable PrefetchedScans prefetched,
+            long startMillis) {
+        this.startMillis = startMillis;
         this.partitioning = parent.partitioning;
         this.store = parent.store;
         this.storeFailures = parent.storeFailures;
@@ -111,11 +123,24 @@ final class ClusterReader implements NodeReader {
         this.prefetched = prefetched;
         this.jumps = parent.jumps;
         this.root = parent.root;
-        this.nearby = others == null ? this : parent.nearby;
+        if (others == null) {
+            this.nearby = this;
+        } else if (startMillis == parent.startMillis) {
+            this.nearby = parent.nearby;
+        } else {
+            this.nearby = new ClusterReader(this, /* others= */ null, Duration.ZERO, null);
+        }
         this.withoutRetries =
                 timeout.isZero()
                         ? this
                         : new ClusterReader(this, others, Duration.ZERO, prefetched);
+    }
+
+    @Override
+    public NodeReader since(long millis) {
+        return millis == startMillis
+                ? this
+                : new ClusterReader(this, others, timeout, prefetched, millis);
     }
 
     @Override
@@ -130,7 +155,9 @@ final class ClusterReader implements NodeReader {
             throws IOException {
         if (prefetched != null) {
             List<PartitionScan> all =
-                    scans.filter(scan -> scan.range().first() < scan.watermark()).toList();
+                    scans.filter(scan -> scan.range().first() < scan.watermark())
+                            .map(scan -> scan.since(startMillis))
+                            .toList();
             prefetched.fetch(
                     all.stream()
                             .filter(scan -> !isLocal(scan.partitionId(), scan.watermark()))
@@ -187,7 +214,8 @@ final class ClusterReader implements NodeReader {
     @Override
     public @Nullable EventReader cachedReader(
             StreamId streamId, PartitionKey partitionKey, long watermark) {
-        return isLocal(partitioning.partitionOf(partitionKey), watermark)
+        return startMillis == ScanRange.NO_START
+                        && isLocal(partitioning.partitionOf(partitionKey), watermark)
                 ? store.cachedReader(streamId, partitionKey, watermark)
                 : null;
     }
@@ -288,11 +316,12 @@ final class ClusterReader implements NodeReader {
     public long scanStream(
             StreamId streamId,
             PartitionKey partitionKey,
-            ScanRange range,
+            ScanRange versions,
             long count,
             long watermark,
             EventVisitor visitor)
             throws IOException {
+        ScanRange range = versions.since(startMillis);
         int partitionId = partitioning.partitionOf(partitionKey);
 
         ReadRequest.PartitionBound part = new ReadRequest.PartitionBound(partitionId, watermark);
@@ -319,12 +348,14 @@ final class ClusterReader implements NodeReader {
     @Override
     public long scanPartition(
             int partitionId,
-            ScanRange range,
+            ScanRange sequences,
             long count,
             long watermark,
             ScanSkipPolicy skips,
             EventVisitor visitor)
             throws IOException {
+        ScanRange range = sequences.since(startMillis);
+
         ResumableScan progress =
                 new ResumableScan(range, count, visitor, EventView::partitionSequence);
         return read(
@@ -413,6 +444,11 @@ final class ClusterReader implements NodeReader {
                                 Optional.ofNullable(
                                         ExpiredRangeCodec.readLoss(askExpired(request, wait))))
                 .orElse(null);
+    }
+
+    @Override
+    public long trimHorizonMillis(int partitionId) throws IOException {
+        return store.trimHorizonMillis(partitionId);
     }
 
     @Override

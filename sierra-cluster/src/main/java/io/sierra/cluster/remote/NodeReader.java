@@ -3,6 +3,7 @@ package io.sierra.cluster.remote;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.PartitionUnreachableException;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.WouldBlockException;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
@@ -17,7 +18,7 @@ public interface NodeReader extends EventReader {
 
     /** Returns the reader of a node whose store has all partitions. */
     static NodeReader standalone(EventReader store) {
-        return new StandaloneReader(store);
+        return new StandaloneReader(store, ScanRange.NO_START);
     }
 
     /** Returns true if this node has all committed events of a partition, so reads are local. */
@@ -34,6 +35,12 @@ public interface NodeReader extends EventReader {
      * and throws {@link PartitionUnreachableException} if none answers.
      */
     NodeReader withoutRetries();
+
+    /**
+     * Returns a view whose scans ignore the deliverable trims at or after a consumer's start; see
+     * {@link ScanRange#startMillis}. Views that derive from it keep the start.
+     */
+    NodeReader since(long startMillis);
 
     /** Returns a view for one thread and one reply, in which {@link #prefetch} takes effect. */
     NodeReader withBatching();

@@ -88,6 +88,7 @@ final class PrefetchedScans {
             long first = later.range().first();
             return later.watermark() == scan.watermark()
                     && later.range().last() == scan.range().last()
+                    && later.range().startMillis() == scan.range().startMillis()
                     && later.range().selection().equals(scan.range().selection())
                     && (first == next || chunkAt(first) != null);
         }
@@ -213,6 +214,7 @@ final class PrefetchedScans {
                 || request.count() == 0
                 || range.last() > buffer.scan.range().last()
                 || request.part().end() != buffer.scan.watermark()
+                || range.startMillis() != buffer.scan.range().startMillis()
                 || !range.selection().equals(buffer.scan.range().selection())) {
             return null;
         }

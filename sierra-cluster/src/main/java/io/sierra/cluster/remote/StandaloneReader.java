@@ -24,7 +24,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The reader of a node without a cluster, which passes every read to its store. */
-record StandaloneReader(EventReader store) implements NodeReader {
+record StandaloneReader(EventReader store, long startMillis) implements NodeReader {
+    @Override
+    public NodeReader since(long millis) {
+        return new StandaloneReader(store, millis);
+    }
+
     @Override
     public boolean isLocal(int partitionId) {
         return true;
@@ -66,7 +71,9 @@ record StandaloneReader(EventReader store) implements NodeReader {
     @Override
     public @Nullable EventReader cachedReader(
             StreamId streamId, PartitionKey partitionKey, long watermark) {
-        return store.cachedReader(streamId, partitionKey, watermark);
+        return startMillis == ScanRange.NO_START
+                ? store.cachedReader(streamId, partitionKey, watermark)
+                : null;
     }
 
     @Override
@@ -137,6 +144,11 @@ record StandaloneReader(EventReader store) implements NodeReader {
     }
 
     @Override
+    public long trimHorizonMillis(int partitionId) throws IOException {
+        return store.trimHorizonMillis(partitionId);
+    }
+
+    @Override
     public SequenceJumps sequenceJumps(int partitionId) throws IOException {
         return store.sequenceJumps(partitionId);
     }
@@ -167,7 +179,8 @@ record StandaloneReader(EventReader store) implements NodeReader {
             long watermark,
             EventVisitor visitor)
             throws IOException {
-        return store.scanStream(streamId, partitionKey, range, count, watermark, visitor);
+        return store.scanStream(
+                streamId, partitionKey, range.since(startMillis), count, watermark, visitor);
     }
 
     @Override
@@ -179,6 +192,7 @@ record StandaloneReader(EventReader store) implements NodeReader {
             ScanSkipPolicy skips,
             EventVisitor visitor)
             throws IOException {
-        return store.scanPartition(partitionId, range, count, watermark, skips, visitor);
+        return store.scanPartition(
+                partitionId, range.since(startMillis), count, watermark, skips, visitor);
     }
 }

@@ -128,11 +128,11 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         assertThat(
                         membership.onHandshake(
-                                1, 1, with(ResizeRequest.NONE, new ProtocolVersionRange(16, 15))))
+                                1, 1, with(ResizeRequest.NONE, new ProtocolVersionRange(17, 16))))
                 .isEqualTo(
                         "no common cluster protocol: the other node runs version 9.9 with protocols"
-                                + " 15 to 16, but this node supports protocol 14. Upgrade this"
-                                + " node");
+                                + " 16 to 17, but this node supports protocols 14 to 15. Upgrade"
+                                + " this node");
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(

@@ -65,6 +65,11 @@ public final class FakeCluster implements Cluster {
     }
 
     @Override
+    public boolean isProtocolConfirmed(int protocol) {
+        return true;
+    }
+
+    @Override
     public TopologyAdmin topology() {
         return new UnformedTopology();
     }

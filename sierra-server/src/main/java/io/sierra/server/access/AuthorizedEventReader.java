@@ -74,6 +74,11 @@ public final class AuthorizedEventReader implements EventReader {
     }
 
     @Override
+    public long trimHorizonMillis(int partitionId) throws IOException {
+        return reader.trimHorizonMillis(partitionId);
+    }
+
+    @Override
     public SequenceJumps sequenceJumps(int partitionId) throws IOException {
         return reader.sequenceJumps(partitionId);
     }

@@ -83,8 +83,7 @@ final class TombstoneWriter {
 
     private void append(List<PreparedTombstone> tombstones) throws RetentionException {
         List<AppendResult> results =
-                BlockingAppend.appendAll(
-                        node, tombstones.stream().map(PreparedTombstone::append).toList());
+                BlockingAppend.appendAll(node, tombstones.stream().map(this::marked).toList());
         Failure rejection = null;
         for (int i = 0; i < results.size(); i++) {
             RetentionPolicy rule = tombstones.get(i).rule();
@@ -97,6 +96,13 @@ final class TombstoneWriter {
         if (rejection != null) {
             throw new RetentionException(rejection);
         }
+    }
+
+    private Command.Append marked(PreparedTombstone tombstone) {
+        Command.Append append = tombstone.append();
+        return tombstone.rule() == null
+                ? append
+                : new Command.Append(append.partitionKey(), node.markIfDeliverable(append.event()));
     }
 
     /** Waits for the batches that were checked against the policies before this call. */

@@ -53,6 +53,7 @@ public record PendingTombstone(Tombstone tombstone, long sequence, long dueMilli
         out.writeLong(tombstone.firstSequence());
         out.writeLong(tombstone.lastSequence());
         write(tombstone.expiry(), out);
+        out.writeBoolean(tombstone.isDeliverable());
         out.writeLong(sequence);
         out.writeLong(dueMillis);
         return bytes.toByteArray();
@@ -90,7 +91,8 @@ public record PendingTombstone(Tombstone tombstone, long sequence, long dueMilli
                         /* lastVersion= */ in.readLong(),
                         /* firstSequence= */ in.readLong(),
                         /* lastSequence= */ in.readLong(),
-                        readExpiry(in));
+                        readExpiry(in),
+                        /* isDeliverable= */ in.readBoolean());
         return new PendingTombstone(
                 tombstone, /* sequence= */ in.readLong(), /* dueMillis= */ in.readLong());
     }

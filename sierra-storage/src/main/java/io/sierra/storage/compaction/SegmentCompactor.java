@@ -176,6 +176,7 @@ public final class SegmentCompactor implements AutoCloseable {
                         files.eraseDelayMillis(),
                         heapBudget,
                         bucketId);
+        reader.setTrimHorizon(() -> files.clock().millis() - files.eraseDelayMillis());
         this.lookups = new TombstonedEventLocator(index, corruption);
         this.task =
                 new BackgroundTask(

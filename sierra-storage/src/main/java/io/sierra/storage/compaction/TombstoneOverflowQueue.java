@@ -240,15 +240,19 @@ public final class TombstoneOverflowQueue implements TombstoneSet.Overflow, Auto
 
     @Override
     public boolean isErased(FrameReader event) {
-        return covers(event, /* isExpiry= */ false, /* watermark= */ Long.MAX_VALUE);
+        return covers(
+                event,
+                /* isExpiry= */ false,
+                /* watermark= */ Long.MAX_VALUE,
+                TombstoneSet.NO_START);
     }
 
     @Override
-    public boolean isExpired(FrameReader event, long watermark) {
-        return covers(event, /* isExpiry= */ true, watermark);
+    public boolean isExpired(FrameReader event, long watermark, long startMillis) {
+        return covers(event, /* isExpiry= */ true, watermark, startMillis);
     }
 
-    private boolean covers(FrameReader event, boolean isExpiry, long watermark) {
+    private boolean covers(FrameReader event, boolean isExpiry, long watermark, long startMillis) {
         long sequence = event.partitionSequence();
         Query query =
                 new Query(
@@ -259,6 +263,7 @@ public final class TombstoneOverflowQueue implements TombstoneSet.Overflow, Auto
         Predicate<PendingTombstone> isCovering =
                 pending ->
                         pending.sequence() < watermark
+                                && !pending.tombstone().isDeliveredSince(startMillis)
                                 && (pending.tombstone().expiry() != null) == isExpiry
                                 && pending.tombstone().covers(event);
         return anyFile(file -> file.anyMatch(query, isCovering));

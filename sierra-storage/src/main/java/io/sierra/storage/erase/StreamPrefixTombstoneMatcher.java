@@ -37,6 +37,10 @@ final class StreamPrefixTombstoneMatcher {
         return new String(prefix, StandardCharsets.UTF_8);
     }
 
+    boolean isDeliveredSince(long startMillis) {
+        return tombstone.isDeliveredSince(startMillis);
+    }
+
     long number() {
         return tombstone.number();
     }

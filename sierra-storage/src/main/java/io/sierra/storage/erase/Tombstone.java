@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +34,8 @@ import org.slf4j.LoggerFactory;
  * @param lastSequence partition sequence of the last covered event, inclusive
  * @param expiry null if the events are erased but keep their positions. For a prefix expiry, the
  *     stream is {@link #STREAM} and the version range is empty
+ * @param isDeliverable true if a consumer that started before this trim still receives its events
+ *     until compaction, except those of {@link DisposableStreams}
  */
 public record Tombstone(
         int partitionId,
@@ -44,7 +47,8 @@ public record Tombstone(
         long lastVersion,
         long firstSequence,
         long lastSequence,
-        @Nullable Expiry expiry) {
+        @Nullable Expiry expiry,
+        boolean isDeliverable) {
     /** The system stream that holds a partition's tombstones. */
     public static final StreamId STREAM = SystemStreams.ERASED;
 
@@ -59,6 +63,32 @@ public record Tombstone(
     private static final byte[] TRIM_NAME = Expiry.Trim.EVENT_NAME.getBytes(StandardCharsets.UTF_8);
     private static final byte[] PREFIX_NAME =
             Expiry.Prefix.EVENT_NAME.getBytes(StandardCharsets.UTF_8);
+
+    /** Creates a tombstone that is not deliverable. */
+    public Tombstone(
+            int partitionId,
+            long number,
+            int segmentNumber,
+            long timeNanos,
+            StreamId streamId,
+            long firstVersion,
+            long lastVersion,
+            long firstSequence,
+            long lastSequence,
+            @Nullable Expiry expiry) {
+        this(
+                partitionId,
+                number,
+                segmentNumber,
+                timeNanos,
+                streamId,
+                firstVersion,
+                lastVersion,
+                firstSequence,
+                lastSequence,
+                expiry,
+                /* isDeliverable= */ false);
+    }
 
     /** Returns the partition key of a partition's tombstones, which differs for each partition. */
     public static PartitionKey partitionKeyOf(int partitionId) {
@@ -127,7 +157,8 @@ public record Tombstone(
                     hasStream ? fields.number(TombstonePayload.LAST_VERSION) : -1,
                     fields.number(TombstonePayload.FIRST_SEQUENCE),
                     fields.number(TombstonePayload.LAST_SEQUENCE),
-                    expiry);
+                    expiry,
+                    expiry != null && fields.isDeliverable());
         } catch (IOException | IllegalArgumentException e) {
             LOG.warn(
                     "event {} of {} in partition {} is not a valid tombstone: {}",
@@ -150,7 +181,8 @@ public record Tombstone(
                 lastVersion,
                 firstSequence,
                 lastSequence,
-                expiry);
+                expiry,
+                isDeliverable);
     }
 
     public Tombstone withNumber(long newNumber) {
@@ -164,7 +196,8 @@ public record Tombstone(
                 lastVersion,
                 firstSequence,
                 lastSequence,
-                expiry);
+                expiry,
+                isDeliverable);
     }
 
     /** Returns a copy that covers only the events before {@code endSequence}. */
@@ -181,7 +214,17 @@ public record Tombstone(
                 Math.min(lastSequence, endSequence - 1),
                 expiry instanceof Expiry.Trim(boolean isAll, long snapshotsEnd)
                         ? new Expiry.Trim(isAll, Math.min(snapshotsEnd, endSequence))
-                        : expiry);
+                        : expiry,
+                isDeliverable);
+    }
+
+    public long timeMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(timeNanos);
+    }
+
+    /** Returns true if a consumer with this start still receives the events of this trim. */
+    public boolean isDeliveredSince(long startMillis) {
+        return isDeliverable && timeMillis() >= startMillis;
     }
 
     /** Returns true if this tombstone deletes its stream, which ends the stream generation. */

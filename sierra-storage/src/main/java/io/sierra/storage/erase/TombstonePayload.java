@@ -33,6 +33,7 @@ public final class TombstonePayload {
     private static final String PREFIX = "prefix";
     private static final String EXCEPT = "except";
     private static final String USER = "user";
+    private static final String DELIVER = "deliver";
 
     private static final JsonFactory JSON = new JsonFactory();
 
@@ -78,6 +79,12 @@ public final class TombstonePayload {
                 TrimTombstoneMetadata.NONE,
                 tombstone.firstVersion() == 0 ? -1 : fromVersion,
                 endSequence);
+    }
+
+    /** Returns an encoded trim with the mark of {@link Tombstone#isDeliverable}. */
+    static byte[] withDeliveryMark(byte[] payload) {
+        String fields = new String(payload, 0, payload.length - 1, StandardCharsets.UTF_8);
+        return (fields + ",\"" + DELIVER + "\":true}").getBytes(StandardCharsets.UTF_8);
     }
 
     /**
@@ -201,6 +208,10 @@ public final class TombstonePayload {
 
     long number(String name) {
         return Long.parseLong(text(name));
+    }
+
+    boolean isDeliverable() {
+        return Boolean.parseBoolean(values.get(DELIVER));
     }
 
     /** Returns the tombstone's expiry, or null if the tombstone erases events instead. */

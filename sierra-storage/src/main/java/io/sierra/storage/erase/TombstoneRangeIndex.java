@@ -64,8 +64,12 @@ final class TombstoneRangeIndex {
         return byMagnitude.isEmpty();
     }
 
-    /** Returns true if a tombstone with a number below {@code endNumber} covers this event. */
-    boolean concern(int partitionId, long version, long sequence, long endNumber) {
+    /**
+     * Returns true if a tombstone with a number below {@code endNumber} hides this event from a
+     * reader with the given start.
+     */
+    boolean concern(
+            int partitionId, long version, long sequence, long endNumber, long startMillis) {
         Key end = new Key(version, Integer.MAX_VALUE, Long.MAX_VALUE);
         for (Map.Entry<Integer, ConcurrentNavigableMap<Key, Tombstone>> group :
                 byMagnitude.entrySet()) {
@@ -73,6 +77,7 @@ final class TombstoneRangeIndex {
             Key start = new Key(version - longest, Integer.MIN_VALUE, Long.MIN_VALUE);
             for (Tombstone erasure : group.getValue().subMap(start, end).values()) {
                 if (erasure.number() < endNumber
+                        && !erasure.isDeliveredSince(startMillis)
                         && erasure.concerns(partitionId, version, sequence)) {
                     return true;
                 }

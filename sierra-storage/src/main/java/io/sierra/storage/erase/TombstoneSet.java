@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * removed from the files yet. Thread-safe.
  */
 public final class TombstoneSet {
+    /** The start of a reader from which every trim hides its events. */
+    public static final long NO_START = Long.MAX_VALUE;
+
     /** The empty set, for files without tombstones. */
     public static final TombstoneSet NONE = new TombstoneSet();
 
@@ -49,8 +52,8 @@ public final class TombstoneSet {
         /** See {@link TombstoneSet#isErased}. */
         boolean isErased(FrameReader event);
 
-        /** See {@link TombstoneSet#isExpired(FrameReader, long)}. */
-        boolean isExpired(FrameReader event, long watermark);
+        /** See {@link TombstoneSet#isExpired(FrameReader, long, long)}. */
+        boolean isExpired(FrameReader event, long watermark, long startMillis);
 
         /** See {@link TombstoneSet#mayHaveExpiredEvents}. */
         boolean mayHaveExpiredEvents(StreamId stream, int partitionId);
@@ -186,34 +189,47 @@ public final class TombstoneSet {
                         event.partitionId(),
                         event.streamVersion(),
                         event.partitionSequence(),
-                        Long.MAX_VALUE);
+                        Long.MAX_VALUE,
+                        NO_START);
     }
 
     public boolean isExpired(FrameReader event) {
-        return expireBelow(event, Long.MAX_VALUE) || expiresInOverflow(event, Long.MAX_VALUE);
+        return expireBelow(event, Long.MAX_VALUE, NO_START)
+                || expiresInOverflow(event, Long.MAX_VALUE, NO_START);
     }
 
-    /** Returns true if a tombstone below the given watermark expires the event. */
-    public boolean isExpired(FrameReader event, long watermark) {
-        return expiresInHeap(event, watermark) || expiresInOverflow(event, watermark);
+    /**
+     * Returns true if a trim below the watermark hides the event from a reader with the given
+     * start; see {@link Tombstone#isDeliverable}.
+     */
+    public boolean isExpired(FrameReader event, long watermark, long startMillis) {
+        return expires(event, watermark, NO_START)
+                && (startMillis == NO_START
+                        || DisposableStreams.isDisposable(event.streamId())
+                        || expires(event, watermark, startMillis));
     }
 
-    private boolean expiresInOverflow(FrameReader event, long watermark) {
+    private boolean expires(FrameReader event, long watermark, long startMillis) {
+        return expiresInHeap(event, watermark, startMillis)
+                || expiresInOverflow(event, watermark, startMillis);
+    }
+
+    private boolean expiresInOverflow(FrameReader event, long watermark, long startMillis) {
         Overflow further = usedOverflow();
-        return further != null && further.isExpired(event, watermark);
+        return further != null && further.isExpired(event, watermark, startMillis);
     }
 
-    private boolean expiresInHeap(FrameReader event, long watermark) {
-        if (!expireBelow(event, Long.MAX_VALUE)) {
+    private boolean expiresInHeap(FrameReader event, long watermark, long startMillis) {
+        if (!expireBelow(event, Long.MAX_VALUE, startMillis)) {
             return false;
         }
         NavigableMap<Long, Long> numbers = numbersBySequence.get(event.partitionId());
         Map.Entry<Long, Long> firstUnseen =
                 numbers == null ? null : numbers.ceilingEntry(watermark);
-        return firstUnseen == null || expireBelow(event, firstUnseen.getValue());
+        return firstUnseen == null || expireBelow(event, firstUnseen.getValue(), startMillis);
     }
 
-    private boolean expireBelow(FrameReader event, long endNumber) {
+    private boolean expireBelow(FrameReader event, long endNumber, long startMillis) {
         if (count == 0 || (trimmed.isEmpty() && prefixes.isEmpty())) {
             return false;
         }
@@ -223,12 +239,14 @@ public final class TombstoneSet {
                 event.partitionId(),
                 event.streamVersion(),
                 event.partitionSequence(),
-                endNumber)) {
+                endNumber,
+                startMillis)) {
             return true;
         }
         for (StreamPrefixTombstoneMatcher tombstone :
                 prefixes.getOrDefault(event.partitionId(), Map.of()).values()) {
             if (tombstone.number() < endNumber
+                    && !tombstone.isDeliveredSince(startMillis)
                     && tombstone.concerns(stream, event.partitionSequence())) {
                 return true;
             }

@@ -102,17 +102,28 @@ final class TombstonesByStream {
         return streams.keySet().stream().limit(limit).map(StreamIdKey::id).toList();
     }
 
-    /** Returns true if a tombstone with a number below {@code endNumber} covers this event. */
-    boolean concern(StreamId stream, int partitionId, long version, long sequence, long endNumber) {
+    /**
+     * Returns true if a tombstone with a number below {@code endNumber} hides this event from a
+     * reader with the given start.
+     */
+    boolean concern(
+            StreamId stream,
+            int partitionId,
+            long version,
+            long sequence,
+            long endNumber,
+            long startMillis) {
         StreamTombstones known =
                 streams.getOrDefault(new StreamIdKey(stream), StreamTombstones.NONE);
         for (int i = 0; i < known.listed.size(); i++) {
             Tombstone tombstone = known.listed.get(i);
             if (tombstone.number() < endNumber
+                    && !tombstone.isDeliveredSince(startMillis)
                     && tombstone.concerns(partitionId, version, sequence)) {
                 return true;
             }
         }
-        return known.more != null && known.more.concern(partitionId, version, sequence, endNumber);
+        return known.more != null
+                && known.more.concern(partitionId, version, sequence, endNumber, startMillis);
     }
 }

@@ -2,7 +2,9 @@ package io.sierra.storage.erase;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Optional fields of a {@code StreamTrimmed} or {@code PrefixExpired} tombstone. They do not affect
@@ -15,9 +17,15 @@ import java.util.Map;
  * @param isByAge whether a {@code DAYS} retention policy issued this stream tombstone
  * @param eventsEnd for a prefix tombstone, whose range can be longer: the sequence after its last
  *     event outside the {@link DisposableStreams}, 0 if it has none, or {@link #UNKNOWN}
+ * @param lastSequenceByName for a stream tombstone: the last sequence of each original event name
+ *     in its range. Empty if that is not recorded
  */
 public record TrimTombstoneMetadata(
-        long latestMillis, long previousNumber, boolean isByAge, long eventsEnd) {
+        long latestMillis,
+        long previousNumber,
+        boolean isByAge,
+        long eventsEnd,
+        Map<String, Long> lastSequenceByName) {
     /** Value of {@link #latestMillis} and {@link #eventsEnd} if they are not recorded. */
     public static final long UNKNOWN = -1;
 
@@ -28,6 +36,16 @@ public record TrimTombstoneMetadata(
     private static final String PREVIOUS = "previous";
     private static final String BY_AGE = "by_age";
     private static final String EVENTS_END = "events_end";
+    private static final String NAMES = "names";
+
+    public TrimTombstoneMetadata {
+        lastSequenceByName = Map.copyOf(lastSequenceByName);
+    }
+
+    public TrimTombstoneMetadata(
+            long latestMillis, long previousNumber, boolean isByAge, long eventsEnd) {
+        this(latestMillis, previousNumber, isByAge, eventsEnd, Map.of());
+    }
 
     public TrimTombstoneMetadata(long latestMillis, long previousNumber, boolean isByAge) {
         this(latestMillis, previousNumber, isByAge, /* eventsEnd= */ UNKNOWN);
@@ -37,11 +55,17 @@ public record TrimTombstoneMetadata(
     public static TrimTombstoneMetadata parse(byte[] payload) {
         Map<String, String> fields = JsonFieldReader.of(payload);
         try {
+            Map<String, Long> names = new HashMap<>();
+            if (fields.containsKey(NAMES)) {
+                JsonFieldReader.ofMember(payload, NAMES)
+                        .forEach((name, last) -> names.put(name, Long.parseLong(last)));
+            }
             return new TrimTombstoneMetadata(
                     Long.parseLong(fields.getOrDefault(LATEST, "-1")),
                     Long.parseLong(fields.getOrDefault(PREVIOUS, "-1")),
                     Boolean.parseBoolean(fields.get(BY_AGE)),
-                    Long.parseLong(fields.getOrDefault(EVENTS_END, "-1")));
+                    Long.parseLong(fields.getOrDefault(EVENTS_END, "-1")),
+                    names);
         } catch (NumberFormatException _) {
             return NONE;
         }
@@ -60,6 +84,13 @@ public record TrimTombstoneMetadata(
         }
         if (eventsEnd != UNKNOWN) {
             json.writeNumberField(EVENTS_END, eventsEnd);
+        }
+        if (!lastSequenceByName.isEmpty()) {
+            json.writeObjectFieldStart(NAMES);
+            for (Map.Entry<String, Long> name : new TreeMap<>(lastSequenceByName).entrySet()) {
+                json.writeNumberField(name.getKey(), name.getValue());
+            }
+            json.writeEndObject();
         }
     }
 }

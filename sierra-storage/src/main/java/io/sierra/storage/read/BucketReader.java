@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +47,7 @@ public final class BucketReader {
     private final TombstoneRangeCache tombstoneRanges;
     @Published private volatile StreamLister lister = StreamLister.NONE;
     @Published private volatile ArchivedFrameAvailability archived = ArchivedFrameAvailability.NONE;
+    @Published private volatile LongSupplier trimHorizon = () -> Long.MAX_VALUE;
 
     /**
      * Creates a reader.
@@ -82,6 +84,17 @@ public final class BucketReader {
 
     public void setStreamLister(StreamLister newLister) {
         lister = newLister;
+    }
+
+    /**
+     * Sets the source of {@link EventReader#trimHorizonMillis}. Call before the reader is shared.
+     */
+    public void setTrimHorizon(LongSupplier millis) {
+        trimHorizon = millis;
+    }
+
+    long trimHorizonMillis() {
+        return trimHorizon.getAsLong();
     }
 
     /** Returns the tombstones that reads apply. */
@@ -314,7 +327,7 @@ public final class BucketReader {
             throws IOException {
         StreamScanner.ScanTarget stream =
                 new StreamScanner.ScanTarget(partitionId, streamId, partitionKey, watermark);
-        try (FrameCursor cursor = cursor().asOf(watermark)) {
+        try (FrameCursor cursor = cursor().asOf(watermark).since(range.startMillis())) {
             ScanRange bounded =
                     range.isBackwards()
                             ? range.upTo(
@@ -363,7 +376,7 @@ public final class BucketReader {
             ScanSkipPolicy skips,
             EventVisitor visitor)
             throws IOException {
-        try (FrameCursor cursor = cursor().asOf(watermark)) {
+        try (FrameCursor cursor = cursor().asOf(watermark).since(range.startMillis())) {
             PartitionScanner scanner =
                     scannerOf(cursor, partitionId, range.upTo(watermark - 1), count);
             return ScanPageReader.visit(indexed(scanner, count, skips), count, skips, visitor);

@@ -128,6 +128,11 @@ record CachedEventReader(CachedEvents events, EventReader store) implements Even
     }
 
     @Override
+    public long trimHorizonMillis(int partitionId) throws WouldBlockException {
+        throw new WouldBlockException();
+    }
+
+    @Override
     public SequenceJumps sequenceJumps(int partitionId) throws WouldBlockException {
         throw new WouldBlockException();
     }

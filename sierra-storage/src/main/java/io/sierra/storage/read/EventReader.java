@@ -155,6 +155,13 @@ public interface EventReader {
      */
     ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence) throws IOException;
 
+    /**
+     * Returns a time such that the replicas that have served this partition's scans still had all
+     * events of the deliverable trims after it. It rises before compaction removes anything, so
+     * call this after the scan. Usually, it is {@code erase.delay_ms} ago.
+     */
+    long trimHorizonMillis(int partitionId) throws IOException;
+
     /** Returns the accepted loss or the jump that includes a committed sequence, or null. */
     @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException;
 

@@ -23,8 +23,11 @@ import java.util.function.BooleanSupplier;
  * @param lostSequence the first sequence that is lost and not expired, or {@link #NONE}
  * @param lastVersions the last version of each stream whose last event in the range has expired and
  *     may have no successor, sorted by sequence
+ * @param lostMillis from {@link EventReader#findLoss}: a time by which the loss at {@code
+ *     lostSequence} had been accepted; 0 if unknown
  */
-public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion> lastVersions) {
+public record ExpiredRange(
+        long endSequence, long lostSequence, List<LastVersion> lastVersions, long lostMillis) {
     /** Sentinel for an absent sequence. */
     public static final long NONE = -1;
 
@@ -43,6 +46,11 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
 
     public ExpiredRange {
         lastVersions = List.copyOf(lastVersions);
+    }
+
+    /** Creates a range without the time of its loss. */
+    public ExpiredRange(long endSequence, long lostSequence, List<LastVersion> lastVersions) {
+        this(endSequence, lostSequence, lastVersions, /* lostMillis= */ 0);
     }
 
     /** Examines the committed sequences from {@code first} to at most {@code end}, exclusive. */

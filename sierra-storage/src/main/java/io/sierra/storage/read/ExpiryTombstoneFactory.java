@@ -1,16 +1,22 @@
 package io.sierra.storage.read;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.DisposableStreams;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.SnapshotStreamNaming;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
 import java.io.IOException;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +25,12 @@ import org.jspecify.annotations.Nullable;
  * with a name prefix; see {@link Expiry}.
  */
 public final class ExpiryTombstoneFactory {
+    /** A trim of more events than this records no names. */
+    private static final int MAX_NAMED_EVENTS = 1_000;
+
+    /** A trim with more event names than this records none. */
+    private static final int MAX_NAMES = 16;
+
     private ExpiryTombstoneFactory() {}
 
     /**
@@ -128,7 +140,37 @@ public final class ExpiryTombstoneFactory {
                     reader.scanStream(
                             trim.streamId(), key, rest, Long.MAX_VALUE, watermark, trackLatest);
         }
-        return new TrimTombstoneMetadata(latest[0], history.previousNumber(), /* isByAge= */ false);
+        return new TrimTombstoneMetadata(
+                latest[0],
+                history.previousNumber(),
+                /* isByAge= */ false,
+                TrimTombstoneMetadata.UNKNOWN,
+                lastSequenceByName(trim, reader, key, watermark));
+    }
+
+    /** See {@link TrimTombstoneMetadata#lastSequenceByName}. */
+    private static Map<String, Long> lastSequenceByName(
+            Tombstone trim, EventReader reader, PartitionKey key, long watermark)
+            throws IOException {
+        long events = trim.lastVersion() - trim.firstVersion() + 1;
+        if (events <= 0
+                || events > MAX_NAMED_EVENTS
+                || DisposableStreams.isDisposable(trim.streamId())) {
+            return Map.of();
+        }
+        Map<String, Long> names = new HashMap<>();
+        long[] unnamed = {events};
+        EventVisitor collect =
+                event -> {
+                    byte[] stored = event.storedName();
+                    String name = new String(stored, UTF_8);
+                    names.put(name, event.partitionSequence());
+                    unnamed[0] -= Arrays.equals(stored, name.getBytes(UTF_8)) ? 1 : 0;
+                    return names.size() <= MAX_NAMES;
+                };
+        ScanRange versions = ScanRange.ascending(trim.firstVersion(), trim.lastVersion());
+        var _ = reader.scanStream(trim.streamId(), key, versions, events, watermark, collect);
+        return unnamed[0] == 0 && names.size() <= MAX_NAMES ? names : Map.of();
     }
 
     private static boolean hasSnapshots(

@@ -52,6 +52,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
     /** The read's watermark: trims at or above this sequence are ignored. */
     private long watermark = Long.MAX_VALUE;
 
+    /** See {@link ScanRange#startMillis}. */
+    private long startMillis = ScanRange.NO_START;
+
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
 
@@ -117,6 +120,12 @@ public final class FrameCursor implements EventView, AutoCloseable {
     /** Makes the cursor ignore trims at or above a partition's watermark. */
     FrameCursor asOf(long partitionWatermark) {
         watermark = partitionWatermark;
+        return this;
+    }
+
+    /** Makes the cursor ignore deliverable trims at or after a consumer's start. */
+    FrameCursor since(long millis) {
+        startMillis = millis;
         return this;
     }
 
@@ -641,7 +650,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
         FrameReader event = frame();
         long position = event.eventFileOffset();
         if (position != resolvedOffset) {
-            resolvedExpired = event.isExpired() || erasures.isExpired(event, watermark);
+            resolvedExpired =
+                    event.isExpired() || erasures.isExpired(event, watermark, startMillis);
             resolvedErased = resolvedExpired || event.isErased() || erasures.isErased(event);
             resolvedOffset = position;
         }

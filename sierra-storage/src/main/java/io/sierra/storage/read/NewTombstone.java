@@ -187,7 +187,11 @@ public record NewTombstone(
                 event.id(),
                 /* user= */ null,
                 new TrimTombstoneMetadata(
-                        details.latestMillis(), details.previousNumber(), /* isByAge= */ true));
+                        details.latestMillis(),
+                        details.previousNumber(),
+                        /* isByAge= */ true,
+                        details.eventsEnd(),
+                        details.lastSequenceByName()));
     }
 
     /** Returns the number of events covered, including those that are already erased. */

@@ -7,6 +7,11 @@ public record PartitionScan(int partitionId, ScanRange range, long watermark) {
         return new PartitionScan(partitionId, ScanRange.ascending(first, end - 1), end);
     }
 
+    /** See {@link ScanRange#since}. */
+    public PartitionScan since(long startMillis) {
+        return new PartitionScan(partitionId, range.since(startMillis), watermark);
+    }
+
     public PartitionScan startingAt(long next) {
         return new PartitionScan(partitionId, range.from(next), watermark);
     }

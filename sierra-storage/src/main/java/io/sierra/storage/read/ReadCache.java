@@ -52,7 +52,7 @@ public final class ReadCache {
 
     /** Returns true for the scans that the cache serves: ascending and unfiltered. */
     public static boolean isCacheable(ScanRange range) {
-        return !range.isBackwards() && range.selection().isEverything();
+        return !range.isBackwards() && range.selection().isEverything() && !range.hasStart();
     }
 
     /** Returns a reader of a stream's copy, or null. A repeated miss asks for a fill. */

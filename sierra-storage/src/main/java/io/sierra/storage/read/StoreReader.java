@@ -468,6 +468,11 @@ public final class StoreReader implements EventReader {
     }
 
     @Override
+    public long trimHorizonMillis(int partitionId) throws IOException {
+        return buckets.readerFor(partitionId).trimHorizonMillis();
+    }
+
+    @Override
     public SequenceJumps sequenceJumps(int partitionId) throws IOException {
         return jumps.get(partitionId, this);
     }

@@ -58,7 +58,12 @@ final class TombstoneMatchingTest {
                     int id = partition;
                     assertThat(
                                     erasures.concern(
-                                            all.getLast().streamId(), id, at, at, Long.MAX_VALUE))
+                                            all.getLast().streamId(),
+                                            id,
+                                            at,
+                                            at,
+                                            Long.MAX_VALUE,
+                                            TombstoneSet.NO_START))
                             .isEqualTo(all.stream().anyMatch(e -> e.concerns(id, at, at)));
                 }
             }

@@ -61,6 +61,11 @@ public interface StubReader extends EventReader {
     }
 
     @Override
+    default long trimHorizonMillis(int partitionId) throws IOException {
+        return 0;
+    }
+
+    @Override
     default SequenceJumps sequenceJumps(int partitionId) throws IOException {
         return SequenceJumps.NONE;
     }

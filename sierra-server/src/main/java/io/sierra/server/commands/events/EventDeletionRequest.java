@@ -164,7 +164,7 @@ public record EventDeletionRequest(
                                         node,
                                         new Command.AppendMany(
                                                 tombstone.partitionKey(),
-                                                List.of(tombstone.event()),
+                                                List.of(node.markIfDeliverable(tombstone.event())),
                                                 checks)));
         if (outcome == null) {
             return id == null ? null : find(id, reader);
