@@ -3,6 +3,8 @@
 //
 //     java -cp 'lib/*' Enrollment.java 127.0.0.1:9090
 
+import io.sierra.client.ErasedEventException;
+import io.sierra.client.CommandId;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.ConflictException;
 import io.sierra.client.Decider;
@@ -117,8 +119,12 @@ public record Enrollment(TypedEvents<Event> events) {
     }
 
     private boolean isTaken(DecisionTransaction<Event> tx, String seat) {
-        List<Event> found = read(tx, seat);
-        return !found.isEmpty() && !(found.get(found.size() - 1) instanceof SeatExpired);
+        try {
+            List<Event> found = read(tx, seat);
+            return !found.isEmpty() && !(found.get(found.size() - 1) instanceof SeatExpired);
+        } catch (ErasedEventException e) {
+            return true; // an erasure frees no seat
+        }
     }
 
     private boolean isFull(DecisionTransaction<Event> tx, List<Event> owner, int limit) {
@@ -159,6 +165,9 @@ public record Enrollment(TypedEvents<Event> events) {
                             school.pay("bob", "art"),
                             school.pay("ada", "art"),
                             school.pay("ada", "law")));
+
+            client.erase(stream("seat", "art/ada"), CommandId.of("erasure"));
+            System.out.println(school.enroll("bob", "art", Duration.ofMinutes(30)));
         }
     }
 }

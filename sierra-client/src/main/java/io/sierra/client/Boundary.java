@@ -27,13 +27,24 @@ public final class Boundary<E> {
     private final EventLookup lookup;
     private final String tag;
     private final PartitionKey key;
+    private final boolean allowsErased;
 
-    Boundary(TypedEvents<E> events, RetryingCommandSender dispatcher, String tag) {
+    Boundary(
+            TypedEvents<E> events,
+            RetryingCommandSender dispatcher,
+            String tag,
+            boolean allowsErased) {
         this.events = events;
         this.dispatcher = dispatcher;
         this.lookup = new EventLookup(dispatcher);
         this.tag = tag;
         this.key = AppendRequest.keyOf("{" + tag + "}");
+        this.allowsErased = allowsErased;
+    }
+
+    /** Returns a boundary that builds its states without erased events, instead of failing. */
+    public Boundary<E> allowErased() {
+        return new Boundary<>(events, dispatcher, tag, /* allowsErased= */ true);
     }
 
     /** Handles a command without a {@link CommandId} and without metadata. */
@@ -54,6 +65,7 @@ public final class Boundary<E> {
      * @throws IllegalArgumentException if a stream does not have the tag of this boundary
      * @throws ConflictException if every attempt conflicted with another writer
      * @throws ExpiredEventsException if events of one of the streams have expired
+     * @throws ErasedEventException if an event is erased, except with {@link #allowErased}
      * @throws RuntimeException whatever the decider throws; nothing is stored
      */
     public <C, S> Outcome<S, E> decide(
@@ -167,7 +179,7 @@ public final class Boundary<E> {
             Decider<?, S, E> decider, List<String> streams, ReadSet reads, long endSequence) {
         List<Recorded<E>> all = new ArrayList<>();
         for (String stream : new LinkedHashSet<>(streams)) {
-            all.addAll(reads.read(events, stream, ReadSet.OnExpired.FAIL));
+            all.addAll(reads.read(events, stream, ReadSet.OnExpired.FAIL, allowsErased));
         }
         all.removeIf(event -> event.sequence() >= endSequence);
         all.sort(Comparator.comparingLong(Recorded::sequence));

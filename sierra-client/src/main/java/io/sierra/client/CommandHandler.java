@@ -60,6 +60,7 @@ public final class CommandHandler<C, S, E> {
     private final int attempts;
     private final Duration retryWindow;
     private final @Nullable SnapshotStore<S> snapshots;
+    private final boolean allowsErased;
     private final Map<String, CachedState<S>> states;
     private final InitialStateMutationGuard<S> mutations;
 
@@ -106,14 +107,22 @@ public final class CommandHandler<C, S, E> {
         private static final long serialVersionUID = 1L;
     }
 
+    private record Options<S>(
+            int attempts,
+            Duration retryWindow,
+            @Nullable SnapshotStore<S> snapshots,
+            boolean allowsErased) {}
+
     CommandHandler(TypedEvents<E> events, ClientContext context, Decider<C, S, E> decider) {
         this(
                 events,
                 context,
                 decider,
-                DEFAULT_ATTEMPTS,
-                DEFAULT_RETRY_WINDOW,
-                /* snapshots= */ null,
+                new Options<>(
+                        DEFAULT_ATTEMPTS,
+                        DEFAULT_RETRY_WINDOW,
+                        /* snapshots= */ null,
+                        /* allowsErased= */ false),
                 /* caches= */ true);
     }
 
@@ -121,9 +130,7 @@ public final class CommandHandler<C, S, E> {
             TypedEvents<E> events,
             ClientContext context,
             Decider<C, S, E> decider,
-            int attempts,
-            Duration retryWindow,
-            @Nullable SnapshotStore<S> snapshots,
+            Options<S> options,
             boolean caches) {
         this.events = events;
         this.context = context;
@@ -134,21 +141,16 @@ public final class CommandHandler<C, S, E> {
                         "a command handler",
                         "Restart the application to discard its cached states");
         this.decider = decider;
-        this.attempts = attempts;
-        this.retryWindow = retryWindow;
-        this.snapshots = snapshots;
+        this.attempts = options.attempts();
+        this.retryWindow = options.retryWindow();
+        this.snapshots = options.snapshots();
+        this.allowsErased = options.allowsErased();
         this.states = Collections.synchronizedMap(new StateCache<>());
         this.mutations = new InitialStateMutationGuard<>(decider.initial());
         this.uncached =
                 caches
                         ? new CommandHandler<>(
-                                events,
-                                context,
-                                decider,
-                                attempts,
-                                retryWindow,
-                                snapshots,
-                                /* caches= */ false)
+                                events, context, decider, options, /* caches= */ false)
                         : null;
     }
 
@@ -171,8 +173,7 @@ public final class CommandHandler<C, S, E> {
             throw new IllegalArgumentException(
                     "attempts must be at least 1, but got " + newAttempts);
         }
-        return new CommandHandler<>(
-                events, context, decider, newAttempts, retryWindow, snapshots, /* caches= */ true);
+        return with(new Options<>(newAttempts, retryWindow, snapshots, allowsErased));
     }
 
     /**
@@ -184,8 +185,12 @@ public final class CommandHandler<C, S, E> {
             throw new IllegalArgumentException(
                     "the retry window must not be negative, but got " + window);
         }
-        return new CommandHandler<>(
-                events, context, decider, attempts, window, snapshots, /* caches= */ true);
+        return with(new Options<>(attempts, window, snapshots, allowsErased));
+    }
+
+    /** Returns a handler that builds its states without erased events, instead of failing. */
+    public CommandHandler<C, S, E> allowErased() {
+        return with(new Options<>(attempts, retryWindow, snapshots, /* allowsErased= */ true));
     }
 
     /**
@@ -233,8 +238,11 @@ public final class CommandHandler<C, S, E> {
     }
 
     private CommandHandler<C, S, E> with(SnapshotStore<S> store) {
-        return new CommandHandler<>(
-                events, context, decider, attempts, retryWindow, store, /* caches= */ true);
+        return with(new Options<>(attempts, retryWindow, store, allowsErased));
+    }
+
+    private CommandHandler<C, S, E> with(Options<S> options) {
+        return new CommandHandler<>(events, context, decider, options, /* caches= */ true);
     }
 
     private SnapshotStore<S> requireSnapshots() {
@@ -302,6 +310,8 @@ public final class CommandHandler<C, S, E> {
      * @param id makes the call idempotent; null if the caller never retries the command
      * @throws ConflictException if every attempt conflicted with another writer
      * @throws ExpiredEventsException if events have expired that no snapshot covers
+     * @throws ErasedEventException if the state would lack an event, except with {@link
+     *     #allowErased}
      * @throws DivergedException if the store no longer has the events of the stream's cached state
      * @throws IdConflictException if the id was already used for a different command
      * @throws RuntimeException whatever {@code decide} or {@code evolve} throws; nothing is stored
@@ -545,6 +555,8 @@ public final class CommandHandler<C, S, E> {
      * Returns the current state of a stream.
      *
      * @throws ExpiredEventsException if events have expired that no snapshot covers
+     * @throws ErasedEventException if the state would lack an event, except with {@link
+     *     #allowErased}
      * @throws DivergedException if the store no longer has the events of the stream's cached state
      */
     public S state(String stream) {
@@ -627,7 +639,9 @@ public final class CommandHandler<C, S, E> {
 
     private StreamReplayer<S, E> replay(String stream) {
         return new StreamReplayer<>(
-                from -> events.read(stream).current().from(from).cursor(),
+                from -> events.raw().read(stream).current().from(from).cursor(),
+                events.types().decoder(),
+                allowsErased,
                 dispatcher,
                 stream,
                 decider::initial,

@@ -45,6 +45,7 @@ final class DecisionCall<E, T extends @Nullable Object> {
                             events.raw(),
                             key.stream(),
                             OnExpired.SKIP,
+                            /* allowsErased= */ true,
                             Optional::empty,
                             (previous, event) -> Optional.of(event));
             return earlier.isPresent()
@@ -108,7 +109,7 @@ final class DecisionCall<E, T extends @Nullable Object> {
         DecisionTransaction<E> transaction = new DecisionTransaction<>(events, reads, writes);
         try {
             return decision.apply(transaction);
-        } catch (UnavailableException | OutcomeUnknownException e) {
+        } catch (UnavailableException | OutcomeUnknownException | ErasedEventException e) {
             throw e;
         } catch (RuntimeException e) {
             requireOneInstant(reads); // a state that never existed must not reject the request

@@ -4,6 +4,7 @@ import io.sierra.client.ReadSet.OnExpired;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,29 +19,51 @@ public final class DecisionTransaction<E> {
     private final TypedEvents<E> events;
     private final ReadSet reads;
     private final Transaction<E> writes;
-    private boolean isFinished;
+    private final boolean allowsErased;
+
+    /** Shared with the views of this transaction. */
+    private final AtomicBoolean isFinished;
 
     DecisionTransaction(TypedEvents<E> events, ReadSet reads, Transaction<E> writes) {
         this.events = events;
         this.reads = reads;
         this.writes = writes;
+        this.allowsErased = false;
+        this.isFinished = new AtomicBoolean();
+    }
+
+    private DecisionTransaction(DecisionTransaction<E> strict) {
+        this.events = strict.events;
+        this.reads = strict.reads;
+        this.writes = strict.writes;
+        this.allowsErased = true;
+        this.isFinished = strict.isFinished;
     }
 
     /**
-     * Returns the stored events of a stream, without the appends of this attempt. Erased events are
-     * skipped, except with {@link EventTypes#raw}.
+     * Returns a view of this transaction whose reads skip erased events, as in {@code
+     * tx.allowErased().read(stream)}. With {@link EventTypes#raw}, they return them as {@code
+     * $erased}.
+     */
+    public DecisionTransaction<E> allowErased() {
+        return new DecisionTransaction<>(this);
+    }
+
+    /**
+     * Returns the stored events of a stream, without the appends of this attempt.
      *
      * @throws ExpiredEventsException if events of the stream have been trimmed
+     * @throws ErasedEventException if an event is erased, except with {@link #allowErased}
      */
     public List<Recorded<E>> read(String stream) {
         requireOpen();
-        return reads.read(events, stream, OnExpired.SUGGEST_READ_REMAINING);
+        return reads.read(events, stream, OnExpired.SUGGEST_READ_REMAINING, allowsErased);
     }
 
     /** Like {@link #read}, but returns the remaining events of a trimmed stream. */
     public List<Recorded<E>> readRemaining(String stream) {
         requireOpen();
-        return reads.read(events, stream, OnExpired.SKIP);
+        return reads.read(events, stream, OnExpired.SKIP, allowsErased);
     }
 
     /**
@@ -50,6 +73,7 @@ public final class DecisionTransaction<E> {
      * @param initial creates the state of an empty stream
      * @param evolve returns the state after one event, and may modify its argument
      * @throws ExpiredEventsException if events of the stream have been trimmed
+     * @throws ErasedEventException if an event is erased, except with {@link #allowErased}
      */
     public <S extends @Nullable Object> S fold(
             String stream, Supplier<S> initial, BiFunction<S, E, S> evolve) {
@@ -58,6 +82,7 @@ public final class DecisionTransaction<E> {
                 events,
                 stream,
                 OnExpired.SUGGEST_READ_REMAINING,
+                allowsErased,
                 initial,
                 (state, stored) -> evolve.apply(state, stored.event()));
     }
@@ -105,11 +130,11 @@ public final class DecisionTransaction<E> {
     }
 
     void finish() {
-        isFinished = true;
+        isFinished.set(true);
     }
 
     private void requireOpen() {
-        if (isFinished) {
+        if (isFinished.get()) {
             throw new IllegalStateException(
                     "the transaction has ended: read and write before the decision returns");
         }

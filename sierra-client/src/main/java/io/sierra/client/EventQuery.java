@@ -165,10 +165,14 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
 
     @Override
     public Iterator<Recorded<E>> iterator() {
-        return cursor();
+        return start();
     }
 
-    StreamIterator<E> cursor() {
+    StreamIterator cursor() {
+        return start();
+    }
+
+    private PageCursor start() {
         dispatcher.await(whenReadable());
         return new PageCursor();
     }
@@ -198,7 +202,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 : fetch(next, page.hasHiddenEvents() ? PAGE_EVENTS : remaining);
     }
 
-    private final class PageCursor implements StreamIterator<E> {
+    private final class PageCursor implements Iterator<Recorded<E>>, StreamIterator {
         private final TrimCheck check = newTrimCheck();
         private Iterator<StoredEvent> page = List.<StoredEvent>of().iterator();
         private long lastVersion = -1;
@@ -250,10 +254,15 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
 
         @Override
         public Recorded<E> next() {
+            return types.read(nextStored());
+        }
+
+        @Override
+        public StoredEvent nextStored() {
             if (!hasNext()) {
                 throw new NoSuchElementException();
             }
-            return types.read(page.next());
+            return page.next();
         }
     }
 

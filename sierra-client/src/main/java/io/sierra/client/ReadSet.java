@@ -53,11 +53,13 @@ final class ReadSet {
     }
 
     /** Returns the events of a stream's current generation. */
-    <E> List<Recorded<E>> read(TypedEvents<E> events, String stream, OnExpired onExpired) {
+    <E> List<Recorded<E>> read(
+            TypedEvents<E> events, String stream, OnExpired onExpired, boolean allowsErased) {
         return fold(
                 events,
                 stream,
                 onExpired,
+                allowsErased,
                 ArrayList::new,
                 (List<Recorded<E>> all, Recorded<E> event) -> {
                     all.add(event);
@@ -70,6 +72,7 @@ final class ReadSet {
             TypedEvents<E> events,
             String stream,
             OnExpired onExpired,
+            boolean allowsErased,
             Supplier<S> initial,
             BiFunction<S, Recorded<E>, S> evolve) {
         Accumulator<S, E> state = new Accumulator<>(initial, evolve);
@@ -83,7 +86,9 @@ final class ReadSet {
         Long known = versions.get(stream);
         AggregateState<Boolean> read =
                 new StreamReplayer<Boolean, E>(
-                                from -> events.read(stream).current().from(from).cursor(),
+                                from -> events.raw().read(stream).current().from(from).cursor(),
+                                events.types().decoder(),
+                                allowsErased,
                                 dispatcher,
                                 stream,
                                 state::restart,

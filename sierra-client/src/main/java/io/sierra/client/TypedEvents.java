@@ -135,7 +135,7 @@ public final class TypedEvents<E> {
      * @param tag the tag without its braces, such as {@code shop} for <code>order-17:{shop}</code>
      */
     public Boundary<E> within(String tag) {
-        return new Boundary<>(this, dispatcher, tag);
+        return new Boundary<>(this, dispatcher, tag, /* allowsErased= */ false);
     }
 
     /** Returns a query for the events of a stream, in version order. */

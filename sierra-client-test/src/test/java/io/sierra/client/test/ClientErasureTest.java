@@ -184,7 +184,7 @@ class ClientErasureTest {
     }
 
     @Test
-    void commandHandler_ignoresErasedEvents() {
+    void commandHandler_withAllowErased_skipsErasedEvents() {
         CommandId add = CommandId.of("add" + stream);
         append(3);
         orders.handler(OrderFixture.RULES)
@@ -192,7 +192,7 @@ class ClientErasureTest {
         client.erase(stream, 1, Long.MAX_VALUE, request);
 
         CommandHandler<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> handler =
-                orders.handler(OrderFixture.RULES);
+                orders.handler(OrderFixture.RULES).allowErased();
         assertThat(handler.state(stream)).isEqualTo(new OrderFixture.State(BigDecimal.TEN, 1));
         var repeated =
                 handler.handle(stream, new OrderFixture.Add(BigDecimal.ONE), add, Metadata.NONE);
@@ -201,12 +201,12 @@ class ClientErasureTest {
         assertThat(handler.handle(stream, new OrderFixture.Pay("p")).version()).isEqualTo(4);
         assertThat(handler.handle(stream, new OrderFixture.Add(BigDecimal.ONE)).version())
                 .isEqualTo(5);
-        assertThat(orders.handler(OrderFixture.RULES).state(stream))
+        assertThat(orders.handler(OrderFixture.RULES).allowErased().state(stream))
                 .isEqualTo(new OrderFixture.State(BigDecimal.ONE, 3));
     }
 
     @Test
-    void consistencyBoundary_ignoresErasedEvents() {
+    void consistencyBoundary_withAllowErased_skipsErasedEvents() {
         String customer = "{" + stream + "}";
         String order = customer + ":order";
         orders.append(customer, ExpectedVersion.empty(), List.of(PLACED, PLACED));
@@ -215,6 +215,7 @@ class ClientErasureTest {
         client.erase(order, 1, 1, request);
         var outcome =
                 orders.within(stream)
+                        .allowErased()
                         .decide(
                                 OrderFixture.RULES,
                                 List.of(customer, order),
@@ -226,7 +227,10 @@ class ClientErasureTest {
 
     @Test
     void snapshots_areErased_andNotRebuiltFromCachedState() throws InterruptedException {
-        var handler = orders.handler(OrderFixture.RULES).snapshots(4, OrderFixture.State.class, 1);
+        var handler =
+                orders.handler(OrderFixture.RULES)
+                        .allowErased()
+                        .snapshots(4, OrderFixture.State.class, 1);
         String tagged = "{" + stream + "}"; // the tag puts the snapshots in the same partition
         String snapshots = tagged + "~";
         BlockingQueue<Recorded<RawEvent>> stored = new LinkedBlockingQueue<>();

@@ -187,7 +187,7 @@ class ClientManualTest {
                             "the address or the id is taken\n"
                                     + "enrolled\n".repeat(5)
                                     + "the student has five courses\nthe course is full\n"
-                                    + "[FREE, PAID, CANCELED]\n");
+                                    + "[FREE, PAID, CANCELED]\nthe course is full\n");
         }
     }
 

@@ -90,14 +90,15 @@ public final class SnapshotFormat<S> {
         return type.getName() + "-" + version;
     }
 
-    Metadata metadataAt(long streamVersion, Encoded encoded) {
+    Metadata metadataOf(AggregateState<S> known, Encoded encoded) {
         Metadata origin =
                 upcasters.isEmpty()
                         ? Metadata.NONE.with(StoredSnapshot.ORIGIN, type.getSimpleName())
                         : Metadata.NONE;
         return origin.with(MetadataJsonCodec.EVENT_VERSION, Integer.toString(version))
                 .with(StoredSnapshot.FIELDS, encoded.altered() == null ? fields : fields + FALLBACK)
-                .with(StoredSnapshot.STREAM_VERSION, Long.toString(streamVersion));
+                .with(StoredSnapshot.STREAM_VERSION, Long.toString(known.version()))
+                .with(StoredSnapshot.ERASED_VERSION, Long.toString(known.erasedVersion()));
     }
 
     /** Serializes a state, or throws if the payload does not read back as the same state. */

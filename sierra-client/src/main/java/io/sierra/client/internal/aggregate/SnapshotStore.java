@@ -171,7 +171,9 @@ public final class SnapshotStore<S> {
             StoredSnapshot stored, Function<StoredSnapshot, @Nullable S> decoder) {
         try {
             S state = decoder.apply(stored);
-            return state == null ? null : new AggregateState<>(state, stored.streamVersion());
+            return state == null
+                    ? null
+                    : new AggregateState<>(state, stored.streamVersion(), stored.erasedVersion());
         } catch (RuntimeException e) {
             warnOnce(
                     "ignoring an unusable snapshot of version %d: %s"
@@ -276,7 +278,7 @@ public final class SnapshotStore<S> {
                     snapshots.append(
                             ExpectedVersion.any(),
                             encoded.payload(),
-                            format.metadataAt(known.version(), encoded));
+                            format.metadataOf(known, encoded));
         } catch (RuntimeException | StackOverflowError | LinkageError e) {
             health.failed(format.stateName(), stream, e);
             return;

@@ -12,12 +12,18 @@ import org.jspecify.annotations.Nullable;
  * tells whether a command handler can use it.
  *
  * @param streamVersion the version of the last event that the state includes
+ * @param erasedVersion see {@link AggregateState#erasedVersion}
  * @param version the snapshot version that the application declared
  * @param fields a hash of the state's fields and the event versions; null from an older client
  */
 record StoredSnapshot(
-        Recorded<RawEvent> event, long streamVersion, int version, @Nullable String fields) {
+        Recorded<RawEvent> event,
+        long streamVersion,
+        long erasedVersion,
+        int version,
+        @Nullable String fields) {
     static final String STREAM_VERSION = "stream_version";
+    static final String ERASED_VERSION = "erased_version";
     static final String FIELDS = "fields";
 
     /** The state class of a handler without upcasts, which thus succeeds no other handler. */
@@ -29,10 +35,12 @@ record StoredSnapshot(
             return null;
         }
         Map<String, String> metadata = event.metadata().entries();
+        String erased = metadata.get(ERASED_VERSION);
         try {
             return new StoredSnapshot(
                     event,
                     Long.parseLong(metadata.getOrDefault(STREAM_VERSION, "")),
+                    erased == null ? AggregateState.UNCHECKED : Long.parseLong(erased),
                     Integer.parseInt(metadata.getOrDefault(MetadataJsonCodec.EVENT_VERSION, "")),
                     metadata.get(FIELDS));
         } catch (NumberFormatException e) {

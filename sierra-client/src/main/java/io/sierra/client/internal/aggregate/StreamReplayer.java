@@ -1,11 +1,14 @@
 package io.sierra.client.internal.aggregate;
 
+import io.sierra.client.ErasedEventException;
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Recorded;
 import io.sierra.client.UnavailableException;
+import io.sierra.client.internal.codec.EventDecoder;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.StreamGeneration;
+import io.sierra.client.resp.StoredEvent;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -20,11 +23,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Events expire oldest first, so a read is complete if it finds the state's last event and no
  * gap after it. Only otherwise is the server asked for the stream's generation.
  *
+ * @param readFrom returns the events from a version on, including erased events
+ * @param allowsErased whether a state may lack erased events
  * @param initial supplies the state before the first event
  * @param covering returns a snapshot at or after the given version, or null
  */
 public record StreamReplayer<S, E>(
-        LongFunction<StreamIterator<E>> readFrom,
+        LongFunction<StreamIterator> readFrom,
+        EventDecoder<E> decoder,
+        boolean allowsErased,
         RetryingCommandSender dispatcher,
         String stream,
         Supplier<S> initial,
@@ -36,6 +43,7 @@ public record StreamReplayer<S, E>(
      * Applies the events after {@code known}, polling until the node has reached {@code version}.
      *
      * @throws ExpiredEventsException if required events have expired
+     * @throws ErasedEventException if the state would lack an erased event, unless that is allowed
      */
     public AggregateState<S> catchUp(AggregateState<S> known, long version) {
         return catchUp(known, version, Long.MAX_VALUE);
@@ -69,7 +77,7 @@ public record StreamReplayer<S, E>(
         private final AggregateState<S> start;
         private final StreamGeneration generation;
         private final long firstVersion;
-        private final StreamIterator<E> pages;
+        private final StreamIterator pages;
 
         /** The generation that the server last reported. */
         private StreamGeneration found;
@@ -90,6 +98,7 @@ public record StreamReplayer<S, E>(
                             ? new EventLookup(dispatcher).lastVersionAsync(stream)
                             : null;
             S state = start.state();
+            long erased = erasedVersionOf(start);
             long explained = 0;
             while (true) {
                 boolean hasNext = pages.hasNext();
@@ -98,11 +107,19 @@ public record StreamReplayer<S, E>(
                     return null; // stop before the decider sees an event after the gap
                 }
                 explained = missing;
-                Recorded<E> event = hasNext ? pages.next() : null;
+                StoredEvent event = hasNext ? pages.nextStored() : null;
                 if (event == null || event.version() > lastVersion) {
                     break;
+                } else if (event.version() <= start.version()) {
+                    continue;
                 }
-                state = event.version() > start.version() ? evolve.apply(state, event) : state;
+                if (event.isErased() && erased == AggregateState.COMPLETE) {
+                    erased = event.version();
+                }
+                requireAllowed(erased);
+                if (decoder.isVisible().test(event)) {
+                    state = evolve.apply(state, decoder.read().apply(event));
+                }
             }
             boolean isEmpty = pages.lastVersion() < 0;
             if (isEmpty
@@ -110,11 +127,13 @@ public record StreamReplayer<S, E>(
                     && hasExpired()) {
                 return null;
             }
+            requireAllowed(erased);
             long version = Math.max(start.version(), Math.min(readUpTo(), lastVersion));
             return new AggregateState<>(
                     state,
                     version,
                     isEmpty,
+                    erased,
                     start.checkpoint().max(pages.checkpoint()),
                     start.image().next(state));
         }
@@ -128,6 +147,20 @@ public record StreamReplayer<S, E>(
         /** Returns the version up to which the node has returned all existing events. */
         long readUpTo() {
             return Math.max(pages.lastVersion(), generation.firstRetained() - 1);
+        }
+    }
+
+    private long erasedVersionOf(AggregateState<S> known) {
+        return known.erasedVersion() == AggregateState.UNCHECKED
+                ? new EventLookup(dispatcher)
+                        .firstErasedVersion(stream, known.version())
+                        .orElse(AggregateState.COMPLETE)
+                : known.erasedVersion();
+    }
+
+    private void requireAllowed(long erasedVersion) {
+        if (erasedVersion != AggregateState.COMPLETE && !allowsErased) {
+            throw new ErasedEventException(stream, erasedVersion);
         }
     }
 

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -84,6 +85,21 @@ public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocal
         words.addAll(List.of("COUNT", 1));
         List<StoredEvent> events = dispatcher.await(startScan(words, log.scope())).events();
         return events.isEmpty() ? null : events.get(0);
+    }
+
+    /** Returns the version of a stream's first erased event, up to {@code lastVersion}. */
+    public OptionalLong firstErasedVersion(String stream, long lastVersion) {
+        ScanTarget log = ScanTarget.ofStream(stream, AppendRequest.keyOf(stream));
+        for (long next = 0; next <= lastVersion; ) {
+            List<Object> words = log.scan(Long.toString(next), Long.toString(lastVersion));
+            words.addAll(List.of("COUNT", 1, "NAMES", 1, StoredEvent.ERASED_NAME));
+            Page page = dispatcher.await(startScan(words, log.scope()));
+            if (!page.events().isEmpty()) {
+                return OptionalLong.of(page.events().get(0).version());
+            }
+            next = page.next();
+        }
+        return OptionalLong.empty();
     }
 
     /** Returns the event at a version or sequence, even an erased one, or null. */

@@ -100,10 +100,17 @@ record StreamOperations(
     private ArrayNode foldIn(DecisionTransaction<Event> tx) {
         if (request.path("allowTrimmed").asBoolean()) {
             ArrayNode state = result.arrayNode();
-            tx.readRemaining(stream()).forEach(each -> state.addPOJO(each.event().value()));
+            readsOf(tx)
+                    .readRemaining(stream())
+                    .forEach(each -> state.addPOJO(each.event().value()));
             return state;
         }
-        return tx.fold(stream(), result::arrayNode, (state, event) -> state.addPOJO(event.value()));
+        return readsOf(tx)
+                .fold(stream(), result::arrayNode, (state, event) -> state.addPOJO(event.value()));
+    }
+
+    private DecisionTransaction<Event> readsOf(DecisionTransaction<Event> tx) {
+        return request.path("allowErased").asBoolean() ? tx.allowErased() : tx;
     }
 
     void execute() {
@@ -122,7 +129,7 @@ record StreamOperations(
 
     private JsonNode decision(DecisionTransaction<Event> tx) {
         result.put("attempts", result.get("attempts").asInt() + 1);
-        Messages.texts(request.path("read")).forEach(tx::read);
+        Messages.texts(request.path("read")).forEach(readsOf(tx)::read);
         for (JsonNode append : request.path("append")) {
             List<Event> appended =
                     append.get("events").valueStream().map(Messages::eventOf).toList();
@@ -146,7 +153,9 @@ record StreamOperations(
     private CommandHandler<Event, Values, Event> handler() {
         Decider<Event, Values, Event> rules =
                 Decider.of(new Values(List.of()), (_, event) -> List.of(event), Values::with);
-        return events.handler(rules).snapshots(SNAPSHOT_INTERVAL, Values.class, 1);
+        CommandHandler<Event, Values, Event> handler =
+                events.handler(rules).snapshots(SNAPSHOT_INTERVAL, Values.class, 1);
+        return request.path("allowErased").asBoolean() ? handler.allowErased() : handler;
     }
 
     private String stream() {
