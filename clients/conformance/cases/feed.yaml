@@ -24,27 +24,6 @@
     - second.follow: {prefixes: [RUN-], token: TOKEN}
       expect: {values: [b]}
 
-- name: follow fails at a trim, unless the application allows that
-  roles: {writer: all, reader: all}
-  steps:
-    - writer.append: {stream: RUN-a, values: [a, b]}
-    - store.command: [ETRIM, RUN-a, KEEP, 1, FORCE]
-    - reader.follow: {prefixes: [RUN-]}
-      expect: {error: Expired, mentions: "allow_?expired", values: []}
-    - reader.follow: {prefixes: [RUN-], allowExpired: true}
-      expect: {values: [b]}
-
-- name: follow fails at a deletion after its token
-  roles: {reader: all}
-  steps:
-    - reader.append: {stream: RUN-a, values: [a]}
-    - reader.follow: {prefixes: [RUN-]}
-      save: {TOKEN: token}
-    - reader.append: {stream: RUN-b, values: [b]}
-    - store.command: [ETRIM, RUN-b, ALL, FORCE]
-    - reader.follow: {prefixes: [RUN-], token: TOKEN}
-      expect: {error: Expired, mentions: RUN-b}
-
 - name: follow ignores a trim of events that it has passed
   roles: {reader: all}
   steps:

@@ -84,7 +84,7 @@
     - eraser.erase: {stream: RUN-a}
     - store.scan: {stream: RUN-a~}
       expect: {events: [{name: $erased, hex: ""}]}
-    - reader.fold: *fold
+    - reader.fold: {<<: *fold, allowErased: true}
       expect: {state: [$erased, $erased]}
 
 - name: folds and Java's handlers keep their own snapshots in one stream

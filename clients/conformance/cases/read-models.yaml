@@ -306,7 +306,7 @@
     - first.append: {stream: RUN-b, values: [b]}
     - first.erase: {stream: RUN-b}
     - first.project: *model
-      expect: {error: Expired, mentions: "erased event Added, version 0 of .?RUN-b.*on_?deletion"}
+      expect: {error: Expired, mentions: "event Added, version 0 of stream .RUN-b.*erased.*on_?deletion"}
     - first.project: {<<: *deleting, filterVersion: 1}
     - second.reset: {name: RUN-model}
       expect: {cleared: true}

@@ -65,6 +65,22 @@
     - store.scan: {stream: RUN-a:TAG}
       expect: {values: [a]}
 
+- name: an erasure includes the receipts of its events, and no others
+  roles: {writer: all}
+  steps:
+    - writer.execute: &personal
+        {key: request:TAG:1, fingerprint: a, append: [{stream: RUN-a:TAG, values: [a]}], result: ada@example.com}
+    - writer.execute: &unrelated
+        {key: request:TAG:2, fingerprint: b, read: [RUN-a:TAG], append: [{stream: RUN-b:TAG, values: [b]}], result: 7}
+    - writer.erase: {stream: RUN-a:TAG}
+      expect: {count: 1}
+    - store.scan: {stream: request:TAG:1}
+      expect: {events: [{name: $erased, hex: ""}]}
+    - writer.execute: *personal
+      expect: {error: ANY, mentions: erased, attempts: 0}
+    - writer.execute: *unrelated
+      expect: {result: 7, repeated: true}
+
 - name: a request with a deleted or trimmed receipt runs again
   roles: {first: all, second: all}
   steps:

@@ -2,7 +2,7 @@
 # would fail at the trims of the other cases, so its case runs first.
 
 - name: a consumer without prefixes ignores expired snapshots and receipts
-  first: true
+  stage: first
   roles: {consumer: all, database: [postgres]}
   steps:
     - database.execute: ["CREATE TABLE entries (stream TEXT, value TEXT)"]

@@ -49,7 +49,7 @@
     - reader.follow: {prefixes: [RUN-a]}
       expect: {values: [a, b]}
     - reader.follow: {prefixes: [RUN-other]}
-      expect: {error: Expired, mentions: RUN-other}
+      expect: {values: []}
 
 - name: a worker continues across the jump
   roles: {worker: all}

@@ -87,12 +87,3 @@
       expect: {error: Trimmed}
     - store.scan: {stream: RUN-b:TAG}
       expect: {values: []}
-
-- name: a read returns erased events without their contents
-  roles: {eraser: all, reader: all}
-  steps:
-    - reader.append: {stream: RUN-a, events: [{name: Added, data: {value: a}, metadata: {user: ada}}]}
-    - eraser.erase: {stream: RUN-a}
-      expect: {count: 1}
-    - reader.read: {stream: RUN-a, bytes: true}
-      expect: {events: [{name: $erased, version: 0, hex: ""}]}

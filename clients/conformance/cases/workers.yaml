@@ -30,20 +30,6 @@
     - second.work: {group: RUN-group, prefixes: [RUN-b, RUN-a], names: [Paid, Added], until: [b]}
       expect: {values: [b]}
 
-- name: a worker stops before a gap, and continues if the application allows that
-  roles: {first: all, second: all}
-  steps:
-    - first.append: {stream: RUN-a:TAG, values: [a]}
-    - first.append: {stream: RUN-deleted:TAG, values: [x]}
-    - first.append: {stream: RUN-a:TAG, values: [b]}
-    - store.command: [ETRIM, RUN-deleted:TAG, ALL, FORCE]
-    - first.work: *work
-      expect: {error: Expired, mentions: RUN-deleted, values: [a]}
-    - second.work: *work
-      expect: {error: Expired, mentions: "allow_?expired", values: []}
-    - second.work: {<<: *work, allowExpired: true}
-      expect: {values: [b]}
-
 - name: a worker ignores a trim outside its prefixes
   roles: {worker: all}
   steps:

@@ -3,6 +3,7 @@
 import itertools
 from collections.abc import Iterator
 from dataclasses import dataclass
+from enum import Enum
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +14,16 @@ Steps = list[dict[str, Any]]
 LANGUAGES = {"all": ["python", "typescript", "go", "java"], "untyped": ["python", "typescript", "go"]}
 DATABASES = {"all": ["sqlite", "postgres"]}
 
-_CASE_KEYS = {"name", "roles", "also", "distinct", "first", "steps", "after_backup", "after_restore"}
+_CASE_KEYS = {"name", "roles", "also", "distinct", "stage", "steps", "after_backup", "after_restore"}
+
+
+class Stage(Enum):
+    """The runs of a stage overlap only with each other."""
+
+    FIRST = "first"
+    MAIN = "main"
+    RESTRICTED = "restricted"
+    COMPACTING = "compacting"
 
 
 @dataclass(frozen=True)
@@ -23,7 +33,7 @@ class Run:
     name: str
     roles: dict[str, str]
     steps: Steps
-    is_first: bool
+    stage: Stage
     after_backup: Steps
     after_restore: Steps
 
@@ -39,7 +49,7 @@ def load_runs(directory: Path) -> Iterator[Run]:
                     f"{path.stem}: {case['name']} [{assignment}]",
                     roles,
                     case["steps"],
-                    case.get("first", False),
+                    Stage(case.get("stage", "main")),
                     case.get("after_backup", []),
                     case.get("after_restore", []),
                 )

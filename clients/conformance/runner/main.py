@@ -12,23 +12,24 @@ from contextlib import AbstractContextManager, ExitStack, closing, contextmanage
 from itertools import compress, repeat
 from pathlib import Path
 
-from cases import Run, Steps, load_runs
+from cases import Run, Stage, Steps, load_runs
 from database import Database, Postgres, in_sqlite
 from drivers import Driver
-from restore import Backup
+from launcher import Launcher
 from steps import Execution, Site, StepFailure
 from store import Store
 
 _CASES = Path(__file__).parent.parent / "cases"
 _CONCURRENT_RUNS = 12  # most steps wait for a sync or a poll
 _LOG_LINES = 20
+_SHORT_DELAY = {"SIERRA_ERASE_DELAY_MS": "100"}
 
 
 class Suite:
     def __init__(self, commands: dict[str, str], postgres: Postgres, launcher: str, directory: Path) -> None:
         self._commands = commands
         self._postgres = postgres
-        self._backup = Backup(launcher, directory)
+        self._launcher = Launcher(launcher, directory)
         self._directory = directory
 
     def run(self, runs: list[Run], url: str) -> int:
@@ -36,17 +37,24 @@ class Suite:
         # The ids have one length, so that none is a prefix of another.
         by_id = {f"run{number:04}": run for number, run in enumerate(runs)}
         restoring = {run_id: run for run_id, run in by_id.items() if run.after_restore}
-        failures = 0
+        others = {run_id: run for run_id, run in by_id.items() if run_id not in restoring}
         with self._connect(url, "original") as site:
-            for is_first in (True, False):
-                stage = {i: run for i, run in by_id.items() if run.is_first == is_first and i not in restoring}
-                with ThreadPoolExecutor(_CONCURRENT_RUNS) as executor:
-                    failures += sum(
-                        not passed for passed in executor.map(self._passes, stage, stage.values(), repeat(site))
-                    )
+            failures = self._run_stage(Stage.FIRST, others, site)
+            failures += self._run_stage(Stage.MAIN, others, site)
+            with site.store.restricting_drivers():
+                failures += self._run_stage(Stage.RESTRICTED, others, site)
             if restoring:
                 failures += self._run_with_restore(restoring, site, url)
+        if any(run.stage is Stage.COMPACTING for run in runs):
+            with self._start("compacting", _SHORT_DELAY) as site:
+                failures += self._run_stage(Stage.COMPACTING, others, site)
         return failures
+
+    def _run_stage(self, stage: Stage, runs: dict[str, Run], site: Site) -> int:
+        """Returns the number of failures."""
+        selected = {run_id: run for run_id, run in runs.items() if run.stage is stage}
+        with ThreadPoolExecutor(_CONCURRENT_RUNS) as executor:
+            return sum(not passed for passed in executor.map(self._passes, selected, selected.values(), repeat(site)))
 
     def _passes(self, run_id: str, run: Run, site: Site) -> bool:
         with self._database(run_id, run.roles.get("database")) as database:
@@ -60,11 +68,17 @@ class Suite:
                 for run_id, run in runs.items()
             ]
             passing = run_phase(passing, lambda run: run.steps, original)
-            self._backup.take(url)
+            self._launcher.back_up(url)
             passing = run_phase(passing, lambda run: run.after_backup, original)
-            with self._backup.restored() as restored_url, self._connect(restored_url, "restored") as restored:
+            self._launcher.restore("restored")
+            with self._start("restored", {}) as restored:
                 passing = run_phase(passing, lambda run: run.after_restore, restored)
         return len(runs) - len(passing)
+
+    @contextmanager
+    def _start(self, name: str, settings: dict[str, str]) -> Iterator[Site]:
+        with self._launcher.serving(name, settings) as url, self._connect(url, name) as site:
+            yield site
 
     @contextmanager
     def _connect(self, url: str, name: str) -> Iterator[Site]:
@@ -100,7 +114,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--store", required=True, help="the URL of an empty server")
     parser.add_argument("--server", required=True, help="the launcher of the server and its tools")
-    parser.add_argument("--directory", required=True, type=Path, help="for logs, SQLite files and the restored store")
+    parser.add_argument("--directory", required=True, type=Path, help="for logs, SQLite files and further stores")
     parser.add_argument("--driver", nargs=2, action="append", required=True, metavar=("LANGUAGE", "COMMAND"))
     parser.add_argument("--match", default="", help="a regular expression for the names of the runs")
     return parser.parse_args()

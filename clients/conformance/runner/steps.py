@@ -13,6 +13,7 @@ from expectations import difference
 from store import Store
 
 _POLL_SECONDS = 0.02
+_ISO_TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z")
 
 
 class StepFailure(Exception):
@@ -75,6 +76,8 @@ class Execution:
             # A consumer without prefixes also receives the events of other runs.
             result["events"] = [event for event in result["events"] if self._run_id in event["stream"]]
             result["values"] = [_value_of(event) for event in result["events"]]
+        if named := _ISO_TIME.search(result.get("message") or ""):
+            result["time"] = named[0]
         return result
 
     def _substitute(self, value: Any) -> Any:

@@ -1,18 +1,39 @@
 """The role `store`, which reaches the server without a client, and so shows what the clients have stored."""
 
 import json
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from redis import Redis
 
+_RESTRICTED_STREAMS = ("~own-*", "~$group-*", "~$processor-*")
+_CLOCK_TICK_SECONDS = 0.002
+
 
 class Store:
+    """Logs in as a user of its own, because the drivers use the user `default`."""
+
     def __init__(self, url: str) -> None:
-        self._redis = Redis.from_url(url, protocol=3)
+        with Redis.from_url(url, protocol=3) as default:
+            default.execute_command("ACL SETUSER runner on >runner ~* +@all")  # type: ignore[no-untyped-call]
+        self._redis = Redis.from_url(url, protocol=3, username="runner", password="runner")
+
+    @contextmanager
+    def restricting_drivers(self) -> Iterator[None]:
+        self._send("ACL", "SETUSER", "default", "resetkeys", *_RESTRICTED_STREAMS)
+        yield
+        self._send("ACL", "SETUSER", "default", "resetkeys", "~*")
 
     def command(self, words: list[str | int]) -> dict[str, Any]:
         self._send(*words)
+        time.sleep(_CLOCK_TICK_SECONDS)  # a trim in the millisecond of a consumer's start counts as later
         return {}
+
+    def compaction(self, stream: str) -> dict[str, Any]:
+        (node,) = self._send("EERASED", stream)
+        return {"waiting": node[b"waiting"]}
 
     def scan(self, arguments: dict[str, str]) -> dict[str, Any]:
         """Reads a stream. Looks for snapshots only under the partition key of their stream."""

@@ -5,6 +5,7 @@ import sqlite3
 import sys
 import threading
 from contextlib import closing
+from datetime import datetime
 from typing import Any
 
 import psycopg  # type: ignore[import-not-found, unused-ignore]
@@ -14,6 +15,7 @@ from opentelemetry.sdk.trace import ReadableSpan, TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
+from redis import Redis
 from sierradb import Event, Filter, NewEvent, Snapshots, Store, Transaction
 
 Fields = dict[str, Any]
@@ -30,7 +32,9 @@ class Operations:
         self._exporter = exporter
         self._request = request
         self._allow_trimmed = request.get("allowTrimmed", False)
-        self._allow_expired = request.get("allowExpired", False)
+        self._allow_erased = request.get("allowErased", False)
+        allowed = request.get("allowExpired", False)
+        self._allow_expired = datetime.fromisoformat(allowed) if isinstance(allowed, str) else allowed
 
     def append(self) -> None:
         request = self._request
@@ -63,6 +67,7 @@ class Operations:
             evolve,
             snapshots=Snapshots(**request["snapshots"]) if "snapshots" in request else None,
             allow_trimmed=self._allow_trimmed,
+            allow_erased=self._allow_erased,
         )
 
     def execute(self) -> None:
@@ -72,7 +77,7 @@ class Operations:
         def decision(tx: Transaction) -> Any:
             self.result["attempts"] += 1
             for stream in request.get("read", []):
-                tx.read(stream)
+                tx.read(stream, allow_erased=self._allow_erased)
             for append in request.get("append", []):
                 tx.append(append["stream"], *map(new_event, append["events"]))
             return request.get("result")
@@ -97,6 +102,8 @@ class Operations:
         stop = threading.Event()
 
         def handle(event: Event) -> None:
+            if self._request.get("deleteStreams"):
+                delete_stream(event.stream)
             self.result["events"].append(describe(event))
             if isinstance(event.data, dict):
                 awaited.discard(event.data.get("value"))
@@ -158,6 +165,11 @@ class Operations:
             names=request.get("names", ()),
             version=request.get("filterVersion", 0),
         )
+
+
+def delete_stream(stream: str) -> None:
+    with Redis.from_url(sys.argv[1]) as redis:
+        redis.execute_command("ETRIM", stream, "ALL")  # type: ignore[no-untyped-call]
 
 
 def new_event(fields: Fields) -> NewEvent:
