@@ -16,7 +16,7 @@
       store.compaction: RUN-x:TAG
       await: {waiting: 0}
     - reader.follow: &follow {prefixes: [RUN-], token: TOKEN}
-      expect: {error: Expired, mentions: RUN-x.*allow_?expired, values: [b]}
+      expect: {error: Expired, mentions: "RUN-x.*allow_?expired", values: [b]}
       save: {ACCEPTED: time}
     - reader.follow: {<<: *follow, allowExpired: ACCEPTED}
       expect: {values: [b, c]}
@@ -47,7 +47,7 @@
     - worker.work: {<<: *work, until: [c]}
       expect: {error: Expired, mentions: RUN-x, values: [b]}
     - worker.work: {<<: *work, until: [c]}
-      expect: {error: Expired, mentions: allow_?expired, values: []}
+      expect: {error: Expired, mentions: "allow_?expired", values: []}
       save: {ACCEPTED: time}
     - worker.work: {<<: *work, until: [c], allowExpired: ACCEPTED}
       expect: {values: [c]}
@@ -73,7 +73,7 @@
     - *delete-x
     - *compact-x
     - model.project: *model
-      expect: {error: Expired, mentions: RUN-x.*allow_?expired}
+      expect: {error: Expired, mentions: "RUN-x.*allow_?expired"}
       save: {ACCEPTED: time}
     - model.project: &accepting {<<: *model, allowExpired: ACCEPTED}
     - model.append: {stream: RUN-y:TAG, values: [y, b]}

@@ -72,7 +72,7 @@
 - name: a worker deletes the stream that it handles
   roles: {worker: all}
   steps:
-    - worker.append: {stream: RUN-a, events: [{name: Closed, data: {value: x}}, {name: Paid, data: {value: a}}]}
+    - worker.append: {stream: RUN-a, events: [{name: Closed, data: {}}, {name: Paid, data: {value: a}}]}
     - worker.work: &deleter {group: RUN-group, prefixes: [RUN-], names: [Paid], until: [a], deleteStreams: true}
       expect: {values: [a]}
     - worker.read: {stream: RUN-a}
@@ -136,7 +136,7 @@
     - model.append: {stream: RUN-a, values: [x, a]}
     - store.command: [ETRIM, RUN-a, KEEP, 1, FORCE]
     - model.project: *deleting
-      expect: {error: Expired, mentions: RUN-a.*allow_?expired}
+      expect: {error: Expired, mentions: "RUN-a.*allow_?expired"}
       save: {ACCEPTED: time}
     - model.project: {<<: *deleting, allowExpired: ACCEPTED}
     - model.reset: *deleting
@@ -151,7 +151,7 @@
     - model.append: {stream: RUN-a, values: [a]}
     - store.command: [ETRIM, RUN-deleted, ALL, FORCE]
     - model.project: *model
-      expect: {error: Expired, mentions: RUN-deleted.*allow_?expired}
+      expect: {error: Expired, mentions: "RUN-deleted.*allow_?expired"}
       save: {ACCEPTED: time}
     - model.project: &accepting {<<: *model, allowExpired: ACCEPTED}
     - model.append: {stream: RUN-a, values: [b]}
@@ -169,7 +169,7 @@
     - model.project: *model
     - store.command: [ETRIM, RUN-deleted, ALL, FORCE]
     - model.reset: *model
-      expect: {error: Expired, mentions: RUN-deleted.*allow_?expired, cleared: false}
+      expect: {error: Expired, mentions: "RUN-deleted.*allow_?expired", cleared: false}
       save: {ACCEPTED: time}
     - model.reset: *accepting
       expect: {cleared: true}

@@ -48,7 +48,7 @@
     - store.command: [EERASE, RUN-a:TAG, 0, 0]
     - writer.execute: &decision
         {key: request:TAG:1, fingerprint: a, read: [RUN-a:TAG], append: [{stream: RUN-b:TAG, values: [b]}]}
-      expect: {error: ErasedEvent, mentions: allow_?erased, attempts: 1}
+      expect: {error: ErasedEvent, mentions: "allow_?erased", attempts: 1}
     - store.scan: {stream: RUN-b:TAG}
       expect: {values: []}
     - writer.execute: {<<: *decision, allowErased: true}
@@ -71,7 +71,7 @@
     - model.append: {stream: RUN-a, values: [a]}
     - model.erase: {stream: RUN-x}
     - model.project: &model {name: RUN-model, tables: [entries], prefixes: [RUN-], names: [Added]}
-      expect: {error: Expired, mentions: RUN-x.*allow_?expired}
+      expect: {error: Expired, mentions: "RUN-x.*allow_?expired"}
       save: {ACCEPTED: time}
     - model.project: &accepting {<<: *model, allowExpired: ACCEPTED}
     - model.append: {stream: RUN-y, values: [y]}

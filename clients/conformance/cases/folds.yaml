@@ -40,6 +40,7 @@
               fold: READER/list
               fold_version: 3
               fold_initial: 4f53cda18c2baa0c0354bb5f9a3ecbe5ed12ab4d8e11ba873c2f11161202b945
+              allow_erased: false
               last_version: 1
               last_event_id: ID
 
