@@ -117,7 +117,13 @@ final class ArchitectureTest {
     /** The other consumers build on subscriptions, and the two kinds of groups share nothing. */
     @ArchTest
     static final ArchRule subscriptionsKnowNoOtherConsumers =
-            mayOnlyUse("consumers.subscription", "cluster", "storage", "protocol", "server");
+            mayOnlyUse(
+                    "consumers.subscription",
+                    "consumers.gaps",
+                    "cluster",
+                    "storage",
+                    "protocol",
+                    "server");
 
     @ArchTest
     static final ArchRule streamGroupsUseOnlySubscriptions =

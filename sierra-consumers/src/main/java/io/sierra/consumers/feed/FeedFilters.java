@@ -1,9 +1,13 @@
 package io.sierra.consumers.feed;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.consumers.gaps.ReadableStreams;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.id.SystemStreamKind;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.selection.IndexQuery;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +23,13 @@ public final class FeedFilters {
         return prefixes.stream().anyMatch(prefix -> SystemStreamKind.isState(prefix, prefix.length))
                 ? selected.withQuery(IndexQuery.ALL)
                 : selected;
+    }
+
+    /** Matches no event, and lets a scan skip all but the erased events of these prefixes. */
+    public static EventFilter none(List<byte[]> prefixes) {
+        EventFilter none = _ -> false;
+        return none.withQuery(
+                IndexQuery.of(List.of(Tombstone.ERASED_NAME.getBytes(UTF_8)), prefixes));
     }
 
     /**

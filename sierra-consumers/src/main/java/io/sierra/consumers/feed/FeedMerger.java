@@ -1,6 +1,9 @@
 package io.sierra.consumers.feed;
 
 import io.sierra.cluster.remote.NodeReader;
+import io.sierra.consumers.gaps.CompletenessGuard;
+import io.sierra.consumers.gaps.SequenceRange;
+import io.sierra.consumers.gaps.Verdict;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.server.resp.CommandRejectedException;
@@ -56,30 +59,27 @@ public final class FeedMerger {
     private int skippedEvents;
     private long skippedBytes;
 
-    /** Not null if the page ends at a gap that it must not pass. */
-    private @Nullable String gapError;
+    /** Why the page ends where it does, if a guard has stopped it. */
+    private Verdict verdict = Verdict.PASS;
 
     private final SequenceGapTracker gaps;
     private final ScanSkipBudget skips = new ScanSkipBudget();
 
+    /** Takes a null guard if the page may pass every gap. */
     public FeedMerger(
             NodeReader reader,
             EventFilter filter,
             PageLimit limit,
             FeedReadCache session,
-            FeedEventEncoder encoder) {
+            FeedEventEncoder encoder,
+            @Nullable CompletenessGuard guard) {
         this.encoder = encoder;
         this.reader = reader;
         this.filter = filter;
         this.limit = limit;
         this.laterLimit = limit;
         this.session = session;
-        this.gaps = new SequenceGapTracker(reader, session, filter.query());
-    }
-
-    /** Makes the page end before the first gap that the guard rejects. */
-    public void setCompletenessGuard(CompletenessGuard guard) {
-        gaps.guardWith(guard);
+        this.gaps = new SequenceGapTracker(reader, session, filter.query(), guard);
     }
 
     /**
@@ -88,9 +88,7 @@ public final class FeedMerger {
      * @throws CommandRejectedException if the page ends at such a gap
      */
     public void throwIfStoppedAtGap() {
-        if (gapError != null) {
-            throw new CommandRejectedException(gapError);
-        }
+        verdict.throwIfGap();
     }
 
     /**
@@ -125,7 +123,7 @@ public final class FeedMerger {
                 if (cursor.peek() != null || cursor.isPaused()) {
                     requeue(cursor);
                 }
-            } else if (!endsAtGap(cursor) && takeTransaction(cursor)) {
+            } else if (takeTransaction(cursor)) {
                 requeue(cursor);
                 isFull =
                         skippedEvents >= MAX_SKIPPED_EVENTS
@@ -140,21 +138,21 @@ public final class FeedMerger {
     }
 
     private boolean endsAtGap(PartitionCursor cursor) throws IOException {
-        gapError = cursor.gapError();
-        return gapError != null;
+        verdict = cursor.checkNext();
+        return !verdict.mayPass();
     }
 
     /** Moves a token past the gaps that were read, so that the next page gets further. */
     private void passGaps(FeedToken token) throws IOException {
         List<Integer> moved = new ArrayList<>();
         for (PartitionCursor cursor : heads) {
-            if (cursor.gapError() == null && cursor.passGaps()) {
+            if (cursor.checkNext().mayPass() && cursor.passGaps()) {
                 token.next()[cursor.partitionId()] = cursor.position();
                 moved.add(cursor.partitionId());
             }
         }
         if (moved.isEmpty() && !heads.isEmpty() && heads.element().isPaused()) {
-            gapError = heads.element().gapError();
+            verdict = heads.element().checkNext();
         }
         FeedEventHeader.prefetchHashes(reader, token.next(), moved.stream().mapToInt(id -> id));
         for (int id : moved) {
@@ -231,28 +229,31 @@ public final class FeedMerger {
 
     /**
      * Adds the next transaction of a partition; returns false if the page is full. A transaction
-     * that does not fit is left for the next page, unless this page would then be empty.
+     * that does not fit is left for the next page, unless this page would then be empty. So is one
+     * that has or follows a gap.
      */
     private boolean takeTransaction(PartitionCursor cursor) throws IOException {
         int countBefore = events.size();
         long bytesBefore = bytes;
         boolean isFirst = pageEvents() == 0;
         FeedEventHeader first = Objects.requireNonNull(cursor.peek()).header();
-        SequenceGapTracker.Range found = null;
+        SequenceRange found = null;
         boolean followsSkip = false;
         boolean fits = true;
         for (PartitionCursor.Step next = cursor.peek();
-                next != null && next.header().isInTransactionOf(first) && cursor.gapError() == null;
+                next != null && next.header().isInTransactionOf(first);
                 next = cursor.peek()) {
-            fits = tryAdd(cursor.partitionId(), next, isFirst ? limit : laterLimit);
+            fits =
+                    !endsAtGap(cursor)
+                            && tryAdd(cursor.partitionId(), next, isFirst ? limit : laterLimit);
             if (!fits) {
                 break;
             }
-            found = SequenceGapTracker.Range.join(found, next.gaps());
+            found = SequenceRange.span(found, next.gaps());
             followsSkip |= next.followsSkip();
             cursor.advance();
         }
-        if (!fits && !isFirst) {
+        if (!fits && (!isFirst || !verdict.mayPass())) {
             events.subList(countBefore, events.size()).clear();
             bytes = bytesBefore;
         } else {

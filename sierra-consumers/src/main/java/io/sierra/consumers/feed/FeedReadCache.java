@@ -1,10 +1,17 @@
 package io.sierra.consumers.feed;
 
+import io.sierra.consumers.gaps.ExpiredEventDetector;
+import io.sierra.consumers.gaps.GapCheck;
+import io.sierra.consumers.gaps.GapPolicy;
+import io.sierra.consumers.gaps.RequiredEvents;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.read.EventReader;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -17,14 +24,20 @@ public final class FeedReadCache {
     private static final int TOKEN_BYTES_PER_PARTITION = Long.BYTES + Integer.BYTES;
     private static final int LOOKAHEAD_BYTES = 250;
 
+    /** Several consumers can share a pooled connection, and a new check reads all tombstones. */
+    private static final int MAX_GAP_CHECKS = 8;
+
     /** By partition id; only partitions with a backlog have an entry. */
     private final Map<Integer, PartitionMergeTimeResolver> lookaheads = new HashMap<>();
 
     /** By partition id; only partitions in which a page had a gap have an entry. */
     private final Map<Integer, ExpiredEventDetector> detectors = new HashMap<>();
 
-    /** Like {@link #detectors}, for polls with COMPLETE. */
-    private final Map<Integer, RequiredExpiryFinder> expiryFinders = new HashMap<>();
+    /** The checks of the polls with COMPLETE, the most recently used first. */
+    private final List<GapCheck> gapChecks = new ArrayList<>();
+
+    /** The delivery time of the reads that have filled {@link #lookaheads}. */
+    private long deliveryMillis;
 
     private @Nullable FeedToken lastToken;
     private long[] lastWatermarks = {};
@@ -75,13 +88,27 @@ public final class FeedReadCache {
         return detectors.computeIfAbsent(partitionId, ExpiredEventDetector::new);
     }
 
-    RequiredExpiryFinder expiryFinder(int partitionId, RequiredStreams required) {
-        RequiredExpiryFinder finder = expiryFinders.get(partitionId);
-        if (finder == null || !finder.isFor(required)) {
-            finder = new RequiredExpiryFinder(partitionId, required);
-            expiryFinders.put(partitionId, finder);
+    /** Returns the check of an earlier poll with the same needs, or else a new check. */
+    public GapCheck gapCheck(GapPolicy policy, RequiredEvents required, ConsumerClock clock) {
+        GapCheck check =
+                gapChecks.stream()
+                        .filter(each -> each.isFor(policy, required))
+                        .findFirst()
+                        .orElseGet(() -> new GapCheck(policy, required, clock));
+        gapChecks.remove(check);
+        gapChecks.addFirst(check);
+        if (gapChecks.size() > MAX_GAP_CHECKS) {
+            gapChecks.removeLast();
         }
-        return finder;
+        return check;
+    }
+
+    /** Drops the events that were read ahead if trims hid other events from that read. */
+    public void useDeliveryTime(long millis) {
+        if (millis != deliveryMillis) {
+            deliveryMillis = millis;
+            lookaheads.clear();
+        }
     }
 
     void onCaughtUp(int partitionId) {
@@ -96,8 +123,8 @@ public final class FeedReadCache {
     /** Returns the approximate memory use between two polls. */
     public long sizeBytes() {
         FeedToken last = lastToken;
-        return (long) LOOKAHEAD_BYTES
-                        * (lookaheads.size() + detectors.size() + expiryFinders.size())
+        return (long) LOOKAHEAD_BYTES * (lookaheads.size() + detectors.size())
+                + gapChecks.stream().mapToLong(GapCheck::sizeBytes).sum()
                 + (last == null ? 0 : sizeOfToken(last.partitionCount()));
     }
 }

@@ -1,6 +1,9 @@
 package io.sierra.consumers.feed;
 
 import io.sierra.cluster.remote.NodeReader;
+import io.sierra.consumers.gaps.ErasedEvent;
+import io.sierra.consumers.gaps.SequenceRange;
+import io.sierra.consumers.gaps.Verdict;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.erase.Tombstone;
@@ -57,20 +60,22 @@ final class PartitionCursor implements EventVisitor {
      * @param encoded null if the event is not selected, or must be read again
      * @param gaps the sequences without an event; null if there are none
      * @param followsSkip true if the index has skipped sequences
+     * @param erased null unless the event is erased, and the consumer needs its payload
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Step(
             FeedEventHeader header,
             byte @Nullable [] encoded,
-            SequenceGapTracker.@Nullable Range gaps,
-            boolean followsSkip) {
+            @Nullable SequenceRange gaps,
+            boolean followsSkip,
+            @Nullable ErasedEvent erased) {
         int heapBytes() {
             return STEP_BYTES + (encoded == null ? 0 : encoded.length);
         }
     }
 
     // What the read has passed since the last event in the buffer.
-    private SequenceGapTracker.@Nullable Range gaps;
+    private @Nullable SequenceRange gaps;
     private boolean hasSkipped;
 
     private SequenceJumps jumps = SequenceJumps.NONE;
@@ -117,15 +122,6 @@ final class PartitionCursor implements EventVisitor {
 
     int partitionId() {
         return partitionId;
-    }
-
-    long end() {
-        return end;
-    }
-
-    /** Returns the first sequence that the cursor has not read. */
-    long readEnd() {
-        return unread;
     }
 
     long bufferedBytes() {
@@ -211,12 +207,14 @@ final class PartitionCursor implements EventVisitor {
         }
     }
 
-    /** Returns the error if the page must not pass the gaps before the next event, or null. */
-    @Nullable String gapError() throws IOException {
-        return pageGaps.errorAt(this, nextGaps());
+    /** Says whether the page may pass the next event, and the gaps before it. */
+    Verdict checkNext() throws IOException {
+        Verdict verdict = pageGaps.check(partitionId, nextGaps(), unread, end);
+        Step head = buffer.peek();
+        return verdict.mayPass() && head != null ? pageGaps.check(head.erased()) : verdict;
     }
 
-    private SequenceGapTracker.@Nullable Range nextGaps() {
+    private @Nullable SequenceRange nextGaps() {
         Step head = buffer.peek();
         return head == null ? gaps : head.gaps();
     }
@@ -227,7 +225,7 @@ final class PartitionCursor implements EventVisitor {
      */
     boolean passGaps() throws IOException {
         Step head = buffer.peek();
-        SequenceGapTracker.Range found = nextGaps();
+        SequenceRange found = nextGaps();
         if (found == null && !isPaused) {
             return false;
         }
@@ -326,10 +324,9 @@ final class PartitionCursor implements EventVisitor {
     private void addGapBefore(long sequence) {
         if (sequence > unread
                 && jumps.countSequencesBefore(sequence) > jumps.countSequencesBefore(unread)) {
-            SequenceGapTracker.Range gap =
-                    new SequenceGapTracker.Range(
-                            jumps.skipForward(unread), jumps.skipBackward(sequence));
-            gaps = SequenceGapTracker.Range.join(gaps, gap);
+            SequenceRange gap =
+                    new SequenceRange(jumps.skipForward(unread), jumps.skipBackward(sequence));
+            gaps = SequenceRange.span(gaps, gap);
         }
     }
 
@@ -342,7 +339,7 @@ final class PartitionCursor implements EventVisitor {
                         ? FeedEventHeader.ofSelected(event, encoder.lastEscapeOverheadBytes())
                         : FeedEventHeader.of(event);
         addGapBefore(header.sequence());
-        Step step = new Step(header, encoded, gaps, hasSkipped);
+        Step step = new Step(header, encoded, gaps, hasSkipped, pageGaps.asErasedEvent(event));
         buffer.add(step);
         bufferedBytes += step.heapBytes();
         encoder.adjustBufferedBytes(step.heapBytes());

@@ -3,6 +3,7 @@ package io.sierra.consumers.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
+import io.sierra.consumers.gaps.ExpiredEventDetector;
 import io.sierra.consumers.groups.GroupException;
 import io.sierra.consumers.groups.GroupManager;
 import io.sierra.consumers.groups.delivery.AbstractGroupMember;
@@ -86,9 +87,6 @@ public final class PollingMember extends AbstractGroupMember
     private final Node node;
     private final Start from;
 
-    /** Null if the joining poll may create its group after expired events. */
-    private final @Nullable RequiredStreams required;
-
     private final int initialMaxDeliveries;
     private final FilterOptions filterOptions;
     private final long maxPageEvents;
@@ -135,8 +133,7 @@ public final class PollingMember extends AbstractGroupMember
             GroupManager groups,
             SubscriptionManager subscriptions,
             FeedConsumerRegistry registry,
-            PageLimit limit,
-            @Nullable RequiredStreams required) {
+            PageLimit limit) {
         super(
                 request.key().group(),
                 groups,
@@ -151,7 +148,6 @@ public final class PollingMember extends AbstractGroupMember
         this.registry = registry;
         this.node = groups.node();
         this.from = request.subscription().otherwise();
-        this.required = required;
         this.initialMaxDeliveries = request.maxDeliveries();
         this.filterOptions = request.filterOptions();
         this.maxPageEvents = limit.bytes() / FeedEventHeader.FIXED_BYTES;
@@ -354,9 +350,6 @@ public final class PollingMember extends AbstractGroupMember
         long[] positions = super.firstPositions();
         startsAfterExpired =
                 ExpiredEventDetector.hasExpiredEventsBeforeStart(from, positions, node.reader());
-        if (startsAfterExpired && required != null) {
-            CompletenessGuard.checkStart(from, positions, required, node.reader());
-        }
         return positions;
     }
 

@@ -1,6 +1,11 @@
 package io.sierra.consumers.feed;
 
+import io.sierra.consumers.gaps.CompletenessGuard;
+import io.sierra.consumers.gaps.ErasedEvent;
+import io.sierra.consumers.gaps.SequenceRange;
+import io.sierra.consumers.gaps.Verdict;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.HashMap;
@@ -14,40 +19,44 @@ import org.jspecify.annotations.Nullable;
  * must not skip any gap.
  */
 final class SequenceGapTracker {
-    /** A half-open range of sequences that starts and ends with a gap. */
-    record Range(long first, long end) {
-        static @Nullable Range join(@Nullable Range earlier, @Nullable Range later) {
-            return earlier == null
-                    ? later
-                    : later == null ? earlier : new Range(earlier.first, later.end);
-        }
-    }
-
     private final EventReader reader;
     private final FeedReadCache session;
     private final IndexQuery withoutGaps;
     private final IndexQuery withGaps;
 
     /** By partition id. Checking each gap on its own would take many reads. */
-    private final Map<Integer, Range> unchecked = new HashMap<>();
+    private final Map<Integer, SequenceRange> unchecked = new HashMap<>();
 
     private boolean skipsExpired;
-    private @Nullable CompletenessGuard guard;
+    private final @Nullable CompletenessGuard guard;
 
-    SequenceGapTracker(EventReader reader, FeedReadCache session, IndexQuery selected) {
+    SequenceGapTracker(
+            EventReader reader,
+            FeedReadCache session,
+            IndexQuery selected,
+            @Nullable CompletenessGuard guard) {
+        this.guard = guard;
         this.reader = reader;
         this.session = session;
         this.withoutGaps = selected.withOrderPreserved();
         this.withGaps = withoutGaps.withExpiryGaps();
     }
 
-    void guardWith(CompletenessGuard newGuard) {
-        guard = newGuard;
+    /** Checks the gaps before the next event of a partition. */
+    Verdict check(int partitionId, @Nullable SequenceRange gaps, long readEnd, long watermark)
+            throws IOException {
+        return gaps == null || guard == null
+                ? Verdict.PASS
+                : guard.check(partitionId, gaps, readEnd, watermark);
     }
 
-    /** Returns the error for gaps that the page must not pass, or null. */
-    @Nullable String errorAt(PartitionCursor cursor, @Nullable Range gaps) throws IOException {
-        return gaps == null || guard == null ? null : guard.errorAt(cursor, gaps);
+    /** Returns an event for {@link #check(ErasedEvent)}, or null if the event needs no check. */
+    @Nullable ErasedEvent asErasedEvent(EventView event) {
+        return guard == null ? null : guard.asErasedEvent(event);
+    }
+
+    Verdict check(@Nullable ErasedEvent event) throws IOException {
+        return event == null || guard == null ? Verdict.PASS : guard.check(event);
     }
 
     /** Returns the query for the page's next read. */
@@ -69,31 +78,31 @@ final class SequenceGapTracker {
      * Records the gaps of a transaction that the page has passed, and whether the index skipped
      * events.
      */
-    void onPassed(int partitionId, @Nullable Range gaps, boolean followsSkip) throws IOException {
+    void onPassed(int partitionId, @Nullable SequenceRange gaps, boolean followsSkip)
+            throws IOException {
         if (followsSkip) { // a check reads its whole range, so no range may span skipped events
-            check(partitionId, unchecked.remove(partitionId));
-            check(partitionId, gaps);
+            noteIfExpired(partitionId, unchecked.remove(partitionId));
+            noteIfExpired(partitionId, gaps);
         } else if (gaps != null) {
             if (!withGaps.matchesAll() && !unchecked.containsKey(partitionId)) {
-                check(partitionId, gaps); // an early result lets the index skip more
+                noteIfExpired(partitionId, gaps); // an early result lets the index skip more
             }
-            unchecked.merge(
-                    partitionId, gaps, (earlier, later) -> new Range(earlier.first, later.end));
+            unchecked.merge(partitionId, gaps, SequenceRange::span);
         }
     }
 
     /** Returns true if the page has passed an expired or lost application event. */
     boolean skipsExpired() throws IOException {
-        for (Map.Entry<Integer, Range> entry : unchecked.entrySet()) {
-            check(entry.getKey(), entry.getValue());
+        for (Map.Entry<Integer, SequenceRange> entry : unchecked.entrySet()) {
+            noteIfExpired(entry.getKey(), entry.getValue());
         }
         return skipsExpired;
     }
 
-    private void check(int partitionId, @Nullable Range gaps) throws IOException {
+    private void noteIfExpired(int partitionId, @Nullable SequenceRange gaps) throws IOException {
         if (gaps != null && !skipsExpired) {
             skipsExpired =
-                    session.detector(partitionId).isMissingEvents(reader, gaps.first, gaps.end);
+                    session.detector(partitionId).isMissingEvents(reader, gaps.first(), gaps.end());
         }
     }
 }

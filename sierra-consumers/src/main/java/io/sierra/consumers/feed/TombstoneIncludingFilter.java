@@ -4,6 +4,7 @@ import static io.sierra.storage.read.EventFieldCopier.partitionKeyOf;
 import static io.sierra.storage.read.EventFieldCopier.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.consumers.gaps.ReadableStreams;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.consumer.StreamPrefixes;

@@ -1,6 +1,6 @@
 package io.sierra.server.access;
 
-import io.sierra.consumers.feed.ReadableStreams;
+import io.sierra.consumers.gaps.ReadableStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreams;
 import java.util.ArrayList;

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.remote.NodeReader;
+import io.sierra.consumers.gaps.GapPolicy;
+import io.sierra.consumers.gaps.RequiredEvents;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.consumer.FeedToken;
@@ -16,6 +18,7 @@ import io.sierra.server.commands.feed.RespFeedEventEncoder;
 import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.RespVersion;
+import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiredRange;
@@ -135,7 +138,10 @@ final class CompletenessGuardTest {
     private List<String> follow(EventReader reader, String prefix, long from) throws IOException {
         EventFilter filter =
                 EventFilterFactory.of(List.of(new byte[] {'E'}), List.of(prefix.getBytes(UTF_8)));
-        RequiredStreams required = new RequiredStreams(StreamPrefixes.of(prefix), null);
+        RequiredEvents required =
+                RequiredEvents.of(StreamPrefixes.of(prefix), List.of(), null, null);
+        GapPolicy policy =
+                GapPolicy.withoutStart(GapPolicy.Completeness.SINCE_START, GapPolicy.ALLOWS_NONE);
         FeedToken token = FeedToken.atStart(0, 1);
         token.next()[0] = from;
         List<String> result = new ArrayList<>();
@@ -146,8 +152,9 @@ final class CompletenessGuardTest {
                             filter,
                             new PageLimit(2, 1 << 20),
                             session,
-                            new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
-            merger.setCompletenessGuard(new CompletenessGuard(reader, required, session));
+                            new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3),
+                            session.gapCheck(policy, required, ConsumerClock.SYSTEM)
+                                    .newGuard(reader));
             FeedPage page =
                     merger.merge(token, new long[] {reader.watermark(0)}, PrefetchedPage.NONE);
             page.events().forEach(event -> result.add(Long.toString(event.sequence())));

@@ -128,7 +128,8 @@ final class FeedPauseTest {
                             filter,
                             new PageLimit(count, 1 << 20),
                             keepsSession ? session : new FeedReadCache(),
-                            new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
+                            new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3),
+                            /* guard= */ null);
             FeedPage page =
                     ReaderPoolGuard.callWithoutColdStorage(
                             () -> merger.merge(start, ends, PrefetchedPage.NONE));

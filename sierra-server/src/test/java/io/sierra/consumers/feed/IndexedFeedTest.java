@@ -119,7 +119,12 @@ final class IndexedFeedTest {
             PageLimit limit = new PageLimit(random.nextInt(4, 12), 1 << 20);
             FeedMerger merger =
                     new FeedMerger(
-                            readerOf(store), preparing, limit, new FeedReadCache(), newEncoder());
+                            readerOf(store),
+                            preparing,
+                            limit,
+                            new FeedReadCache(),
+                            newEncoder(),
+                            /* guard= */ null);
             FeedPage actual = merger.merge(token, ends, prepared);
             FeedPage expected =
                     new FeedMerger(
@@ -127,7 +132,8 @@ final class IndexedFeedTest {
                                     reading,
                                     limit,
                                     new FeedReadCache(),
-                                    newEncoder())
+                                    newEncoder(),
+                                    /* guard= */ null)
                             .merge(token, ends, PrefetchedPage.NONE);
             assertThat(textsOf(actual)).isEqualTo(textsOf(expected));
             assertThat(actual.isCaughtUp()).isEqualTo(expected.isCaughtUp());
@@ -234,7 +240,8 @@ final class IndexedFeedTest {
                             _ -> ++scannedReads > 0,
                             new PageLimit(300, 1 << 20),
                             sharedSession,
-                            newEncoder());
+                            newEncoder(),
+                            /* guard= */ null);
             FeedPage page = merger.merge(token, ends, prepared);
             bytes +=
                     page.events().stream()
@@ -323,7 +330,8 @@ final class IndexedFeedTest {
                         isIndexed ? filter : filter.withQuery(IndexQuery.ALL),
                         limit,
                         new FeedReadCache(),
-                        newEncoder())
+                        newEncoder(),
+                        /* guard= */ null)
                 .merge(token, ends, PrefetchedPage.NONE);
     }
 
@@ -432,10 +440,22 @@ final class IndexedFeedTest {
         for (boolean isCaughtUp = false; !isCaughtUp; ) {
             PageLimit limit = new PageLimit(random.nextInt(1, 40), 1 << 20);
             FeedPage indexed =
-                    new FeedMerger(reader, indexing, limit, sharedSession, newEncoder())
+                    new FeedMerger(
+                                    reader,
+                                    indexing,
+                                    limit,
+                                    sharedSession,
+                                    newEncoder(),
+                                    /* guard= */ null)
                             .merge(token, ends, PrefetchedPage.NONE);
             FeedPage scanned =
-                    new FeedMerger(reader, scanning, limit, new FeedReadCache(), newEncoder())
+                    new FeedMerger(
+                                    reader,
+                                    scanning,
+                                    limit,
+                                    new FeedReadCache(),
+                                    newEncoder(),
+                                    /* guard= */ null)
                             .merge(token, ends, PrefetchedPage.NONE);
             assertThat(positionsOf(indexed)).isEqualTo(positionsOf(scanned));
             assertThat(indexed.isCaughtUp()).isEqualTo(scanned.isCaughtUp());

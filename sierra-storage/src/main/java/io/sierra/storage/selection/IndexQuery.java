@@ -64,6 +64,16 @@ public record IndexQuery(Set<Integer> names, Set<Integer> categories, Set<Intege
                 : new IndexQuery(of(newNames, List.of()).names, categories, additional);
     }
 
+    /** Adds the erased events of this query's categories, whatever their names were. */
+    public IndexQuery withErasedEvents() {
+        if (names.isEmpty()) {
+            return this;
+        }
+        Set<Integer> more = new HashSet<>(names);
+        more.add(IndexTerms.ERASED);
+        return new IndexQuery(more, categories, additional);
+    }
+
     public boolean matchesAll() {
         return names.isEmpty() && categories.isEmpty();
     }

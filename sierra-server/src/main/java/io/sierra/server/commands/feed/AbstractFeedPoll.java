@@ -3,12 +3,14 @@ package io.sierra.server.commands.feed;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.status.NodeAvailability;
-import io.sierra.consumers.feed.CompletenessGuard;
+import io.sierra.consumers.feed.FeedEventEncoder;
 import io.sierra.consumers.feed.FeedMerger;
 import io.sierra.consumers.feed.FeedPage;
 import io.sierra.consumers.feed.FeedReadCache;
 import io.sierra.consumers.feed.PageLimit;
-import io.sierra.consumers.feed.RequiredStreams;
+import io.sierra.consumers.gaps.CompletenessGuard;
+import io.sierra.consumers.gaps.GapPolicy;
+import io.sierra.consumers.gaps.RequiredEvents;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.MultiPartitionLongPoll;
 import io.sierra.consumers.subscription.SubscriptionManager;
@@ -49,7 +51,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     final PageLimit limit;
     final MemoryBudget memory;
 
-    final RequiredStreams required;
+    private final RequiredEvents required;
 
     private @Nullable RespBuffer result;
     private @Nullable String error;
@@ -68,8 +70,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
         this.memory = client.connectionServices().memory();
         this.state = ClientFeedState.of(client);
         this.session = state.cache();
-        this.required =
-                new RequiredStreams(arguments.prefixes(), client.permissions().userIfRestricted());
+        this.required = arguments.requiredEvents(client.permissions().userIfRestricted());
         this.limit =
                 new PageLimit(
                         arguments.count(),
@@ -77,7 +78,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     }
 
     /**
-     * Like {@link #tryRead}. Must call {@link #encode} before it returns {@code DONE}.
+     * Like {@link #tryRead}. Must call {@link #tryEncode} before it returns {@code DONE}.
      *
      * @throws CommandRejectedException to reply with an error
      */
@@ -126,37 +127,54 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
         return true;
     }
 
-    final FeedMerger newMerger(NodeReader reader, EventFilter filter, PageLimit size) {
-        FeedMerger merger =
-                new FeedMerger(
-                        reader,
-                        filter,
-                        size,
-                        session,
-                        new RespFeedEventEncoder(
-                                arguments.fields(),
-                                version(),
-                                node.partitioning().partitionCount()));
-        if (arguments.isComplete()) {
-            merger.setCompletenessGuard(new CompletenessGuard(reader, required, session));
-        }
-        return merger;
+    /** Returns the request's policy for a consumer with a start. */
+    final GapPolicy policySince(long startMillis) {
+        return arguments.gapPolicy().withStart(startMillis, node.storeStatus().eraseDelayMillis());
     }
 
-    /** Makes a page the reply. */
-    final void encode(
-            EventReader reader, EventFilter filter, FeedPage page, long[] ends, String token)
+    /** Returns the guard for one page, or null if the consumer passes all gaps. */
+    final @Nullable CompletenessGuard newGuard(GapPolicy policy, EventReader reader) {
+        return policy.isChecked()
+                ? session.gapCheck(policy, required, clock).newGuard(reader)
+                : null;
+    }
+
+    final FeedMerger newMerger(
+            NodeReader reader,
+            EventFilter filter,
+            PageLimit size,
+            @Nullable CompletenessGuard guard) {
+        FeedEventEncoder encoder =
+                new RespFeedEventEncoder(
+                        arguments.fields(), version(), node.partitioning().partitionCount());
+        return new FeedMerger(reader, filter, size, session, encoder, guard);
+    }
+
+    /** Makes a page the reply, unless a deletion since the merge has left a gap in the page. */
+    final boolean tryEncode(
+            EventReader reader,
+            EventFilter filter,
+            FeedPage page,
+            long[] ends,
+            String token,
+            @Nullable CompletenessGuard guard)
             throws IOException {
         memory.awaitCapacity();
         FeedPageEncoder encoder =
                 new FeedPageEncoder(
                         reader,
                         filter,
+                        guard,
                         arguments.fields(),
                         version(),
                         connection().allocator(),
                         memory.streamingThresholdBytes());
+        discardPage();
         result = encoder.encode(page, ends, token);
+        if (encoder.mayHaveGap()) {
+            discardPage();
+        }
+        return result != null;
     }
 
     final void discardPage() {

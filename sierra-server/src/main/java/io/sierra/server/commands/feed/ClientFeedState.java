@@ -2,6 +2,7 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.consumers.feed.FeedReadCache;
 import io.sierra.consumers.feed.PrefetchedPage;
+import io.sierra.consumers.gaps.GapPolicy;
 import io.sierra.consumers.groups.state.FilterOptions;
 import io.sierra.consumers.groups.state.GroupFilter;
 import io.sierra.protocol.reply.Failure;
@@ -28,6 +29,8 @@ final class ClientFeedState implements ClientCommandState {
     record View(
             GroupFilter filter,
             FilterOptions options,
+            GapPolicy gaps,
+            boolean isDryRun,
             EventReplyFormat fields,
             RespVersion version,
             @Nullable User user) {

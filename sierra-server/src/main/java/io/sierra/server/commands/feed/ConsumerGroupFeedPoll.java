@@ -4,7 +4,6 @@ import static io.sierra.storage.read.EventFieldCopier.streamIdBytesOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.remote.NodeReader;
-import io.sierra.consumers.feed.CompletenessGuard;
 import io.sierra.consumers.feed.EventRedeliveryCollector;
 import io.sierra.consumers.feed.FeedBarrier;
 import io.sierra.consumers.feed.FeedEventEncoder;
@@ -18,6 +17,8 @@ import io.sierra.consumers.feed.PartitionReadFailures;
 import io.sierra.consumers.feed.PollingMember;
 import io.sierra.consumers.feed.PollingMember.Poller;
 import io.sierra.consumers.feed.PrefetchedPage;
+import io.sierra.consumers.gaps.CompletenessGuard;
+import io.sierra.consumers.gaps.SequenceRange;
 import io.sierra.consumers.groups.GroupException;
 import io.sierra.consumers.groups.GroupManager;
 import io.sierra.consumers.groups.delivery.AbstractGroupMember;
@@ -31,6 +32,7 @@ import io.sierra.consumers.monitoring.FeedConsumerRegistry.MemberKey;
 import io.sierra.consumers.monitoring.FeedConsumerStatus;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
@@ -96,10 +98,6 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         }
         if (claim.joined().isCompletedExceptionally()
                 && claim.joined().exceptionNow() instanceof CommandRejectedException rejection) {
-            // No group was created, so there is none to leave.
-            if (arguments.leaves() && CompletenessGuard.isGapError(rejection)) {
-                return replyToLeave(reader);
-            }
             throw rejection;
         }
         return arguments.leaves() ? leave(claim, reader) : readPage(claim, reader, mayWait);
@@ -147,16 +145,8 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
     }
 
     private PollingMember newMember(Poller poller) {
-        // The LEAVE after a failed first poll must not create the group beyond the gap either.
-        boolean mustBeComplete = arguments.isComplete() || arguments.leaves();
         return new PollingMember(
-                arguments.joinRequest(),
-                poller,
-                groups,
-                subscriptions,
-                registry,
-                limit,
-                mustBeComplete ? required : null);
+                arguments.joinRequest(), poller, groups, subscriptions, registry, limit);
     }
 
     /** Stores the rejections and the holds in one change. Blocks. */
@@ -183,12 +173,15 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         FeedToken none = FeedToken.atStart(/* filterHash= */ 0, /* partitionCount= */ 0);
         FeedPage empty =
                 new FeedPage(List.of(), none, /* isCaughtUp= */ false, /* skipsExpired= */ false);
-        encode(reader, wanted, empty, none.next(), /* token= */ "");
+        var _ = tryEncode(reader, wanted, empty, none.next(), /* token= */ "", /* guard= */ null);
         return Outcome.DONE;
     }
 
-    private Outcome readPage(Claim current, NodeReader reader, boolean mayWait) throws IOException {
+    private Outcome readPage(Claim current, NodeReader nodeReader, boolean mayWait)
+            throws IOException {
         MemberAssignment assignment = current.member().assignment(current.poller());
+        NodeReader reader = nodeReader.since(assignment.startMillis());
+        session.useDeliveryTime(assignment.startMillis());
         PartitionReadFailures problems = current.member().readFailures();
         boolean areAvailable = subscriptions.areAllAvailable(assignment.partitionIds().size());
         List<Integer> readable = readableOf(assignment, areAvailable, problems, mayWait);
@@ -250,9 +243,15 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             Collections.rotate(events, retries.events().size());
         }
         retries = released.mergeWithRetries(retries, page.token().next());
-        if (arguments.isComplete()) {
-            new CompletenessGuard(reader.withoutRetries(), required, session)
-                    .checkRetries(retries.possibleGaps());
+        CompletenessGuard guard = guardOf(reader, assignment);
+        if (guard != null) {
+            for (RetryReader.PossibleGap gap : retries.possibleGaps()) {
+                guard.checkRetry(
+                                gap.partitionId(),
+                                StreamId.of(gap.stream()),
+                                new SequenceRange(gap.first(), gap.end()))
+                        .throwIfGap();
+            }
         }
         if (events.isEmpty()) {
             merger.throwIfStoppedAtGap();
@@ -292,7 +291,10 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
                             GroupAckToken.scopeOf(key, arguments.filterHash()),
                             groups.incarnation());
 
-            encode(reader, wanted, whole, cut, arguments.withFilterVersion(token.encode()));
+            String text = arguments.formatToken(token.encode(), /* startMillis= */ 0, isCaughtUp);
+            if (!tryEncode(reader, wanted, whole, cut, text, guard)) {
+                return Outcome.UNFINISHED;
+            }
         }
         if (!current.member()
                 .tryRecordDelivery(current.poller(), assignment, page, retries, only)) {
@@ -351,10 +353,15 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
                                 assignment.shouldDeliver(event)
                                         || released.continuesReleasedStream(event));
         // Waiting for an unreachable partition would stall the member's other partitions.
-        FeedMerger merger = newMerger(reader.withoutRetries(), filter, size);
+        FeedMerger merger =
+                newMerger(reader.withoutRetries(), filter, size, guardOf(reader, assignment));
         merger.deductFromPageLimit(released.usedPageLimit());
         merger.reserveEventSlots(assignment.retries().eventsReservedForRetries(size.events()));
         return merger;
+    }
+
+    private @Nullable CompletenessGuard guardOf(NodeReader reader, MemberAssignment assignment) {
+        return newGuard(policySince(assignment.startMillis()), reader.withoutRetries());
     }
 
     private static FeedPage merge(

@@ -5,6 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.consumers.feed.FeedFilters;
 import io.sierra.consumers.feed.GroupAckToken;
 import io.sierra.consumers.feed.PollingMember;
+import io.sierra.consumers.gaps.GapPolicy;
+import io.sierra.consumers.gaps.ReadableStreams;
+import io.sierra.consumers.gaps.RequiredEvents;
 import io.sierra.consumers.groups.delivery.AbstractGroupMember;
 import io.sierra.consumers.groups.state.FilterOptions;
 import io.sierra.consumers.groups.state.GroupFilter;
@@ -23,6 +26,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventFilterOptionParser;
 import io.sierra.server.commands.EventFormatOptionParser;
+import io.sierra.server.commands.GapOptionParser;
 import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.resp.EventReplyFormat;
 import java.util.ArrayList;
@@ -31,10 +35,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The parsed options of EFEED, which may appear in any order. */
@@ -42,11 +45,11 @@ final class FeedArguments {
     private static final long DEFAULT_COUNT = 1_000;
     private static final int MAX_NAME_BYTES = 255;
     private static final int MAX_HOLDS = 1_000;
-    private static final Pattern VERSIONED_TOKEN = Pattern.compile("([^.]+)\\.(\\d{1,18})");
     private static final long MAX_FILTER_VERSION = 999_999_999_999_999_999L;
     private static final Start START = new Start.At(0);
 
     private final EventFilterOptionParser filter;
+    private final GapOptionParser gaps;
     private boolean hasAfter;
     private @Nullable FeedToken token;
     private @Nullable Start from;
@@ -65,13 +68,14 @@ final class FeedArguments {
     private @Nullable Integer maxDeliveries;
     private boolean hasErasures;
     private long filterVersion;
-    private boolean isComplete;
+    private boolean isDryRun;
 
-    /** The filter version of the poll that returned the token. */
-    private long tokenFilterVersion;
+    /** The token after AFTER or ACK. */
+    private TokenText tokenText = TokenText.EMPTY;
 
     FeedArguments(ArgumentCursor words) {
         filter = new EventFilterOptionParser(words, StreamPrefixes.MAX_COUNT);
+        gaps = new GapOptionParser(words);
         while (!words.atEnd()) {
             takeOption(words);
         }
@@ -84,12 +88,12 @@ final class FeedArguments {
                     "ERASURES needs STREAMPREFIX; without a prefix, add StreamErased to NAMES");
         }
         if (token != null && token.filterHash() != filterHash()) {
-            if (filterVersion <= tokenFilterVersion) {
+            if (filterVersion <= tokenText.filterVersion()) {
                 throw ArgumentCursor.invalidArgument(
                         "the token after AFTER was returned for another filter: pass the same"
                                 + " STREAMPREFIX and NAMES as before, or start again with an empty"
                                 + " token. To keep the position, pass a FILTERVERSION above "
-                                + tokenFilterVersion);
+                                + tokenText.filterVersion());
             }
             token = new FeedToken(filterHash(), token.next(), token.hashes());
         }
@@ -108,6 +112,12 @@ final class FeedArguments {
                 throw ArgumentCursor.invalidArgument(rejection.notInPageError());
             }
         }
+        if (member != null) {
+            gaps.requireValidForGroup();
+            if (isDryRun) {
+                throw ArgumentCursor.invalidArgument("DRYRUN cannot be combined with GROUP");
+            }
+        }
         if (member == null) {
             if (maxDeliveries != null) {
                 throw ArgumentCursor.invalidArgument("MAXDELIVERIES needs GROUP");
@@ -123,7 +133,7 @@ final class FeedArguments {
             throw ArgumentCursor.invalidArgument(
                     "a group cannot be combined with AFTER or NAME: pass the token after ACK");
         } else if (ack != null
-                && filterVersion <= tokenFilterVersion
+                && filterVersion <= tokenText.filterVersion()
                 && ack.scope() != GroupAckToken.scopeOf(member, filterHash())) {
             throw ArgumentCursor.invalidArgument(
                     "the token after ACK was returned for another group, consumer or filter: pass"
@@ -165,9 +175,9 @@ final class FeedArguments {
         } else if (words.takeKeyword("FROM")) {
             ArgumentCursor.requireNotDuplicate(from == null, "FROM");
             from = takeStart(words);
-        } else if (words.takeKeyword("COMPLETE")) {
-            ArgumentCursor.requireNotDuplicate(!isComplete, "COMPLETE");
-            isComplete = true;
+        } else if (words.takeKeyword("DRYRUN")) {
+            ArgumentCursor.requireNotDuplicate(!isDryRun, "DRYRUN");
+            isDryRun = true;
         } else if (words.takeKeyword("COUNT")) {
             ArgumentCursor.requireNotDuplicate(count == 0, "count");
             count = words.takePositiveNumber();
@@ -180,7 +190,7 @@ final class FeedArguments {
             isJson = true;
         } else if (words.takeKeyword("FIELDS")) {
             fields = EventFormatOptionParser.takeFields(words, fields);
-        } else {
+        } else if (!gaps.takeOption()) {
             takeFilterOption(words);
         }
     }
@@ -210,8 +220,8 @@ final class FeedArguments {
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
             throw words.unexpectedArgumentError(
                     "AFTER, NAME, GROUP, ACK, REJECT, HOLD, LEAVE, FROM, STREAMPREFIX, NAMES,"
-                            + " ERASURES, FILTERVERSION, MAXDELIVERIES, COMPLETE, COUNT, BLOCK,"
-                            + " FIELDS or FORMAT");
+                            + " ERASURES, FILTERVERSION, MAXDELIVERIES, SINCE, COMPLETE,"
+                            + " ALLOWEXPIRED, DRYRUN, COUNT, BLOCK, FIELDS or FORMAT");
         }
     }
 
@@ -230,14 +240,10 @@ final class FeedArguments {
     private <T> @Nullable T takeToken(
             ArgumentCursor words, String option, Function<byte[], T> decoder) {
         byte[] text = words.takeBytes("a token or an empty string after " + option);
-        String whole = new String(text, UTF_8);
-        Matcher versioned = VERSIONED_TOKEN.matcher(whole);
-        if (whole.contains(".") && versioned.matches()) {
-            text = versioned.group(1).getBytes(UTF_8);
-            tokenFilterVersion = Long.parseLong(versioned.group(2));
-        }
+        tokenText = TokenText.parse(new String(text, UTF_8));
+        String position = tokenText.position();
         try {
-            return text.length == 0 ? null : decoder.apply(text);
+            return position.isEmpty() ? null : decoder.apply(position.getBytes(UTF_8));
         } catch (IllegalArgumentException e) {
             throw ArgumentCursor.invalidArgument(
                     "the token after "
@@ -301,9 +307,31 @@ final class FeedArguments {
         return leaves;
     }
 
-    /** Returns true if the poll must fail instead of passing expired events. */
-    boolean isComplete() {
-        return isComplete;
+    /** Returns the policy for gaps, without the consumer's start. */
+    GapPolicy gapPolicy() {
+        return gaps.policy(/* isCompleteByDefault= */ false);
+    }
+
+    /**
+     * Returns the start of a consumer without a group; empty without SINCE.
+     *
+     * @param firstMillis the start of a consumer that polls for the first time
+     */
+    OptionalLong startMillis(long firstMillis) {
+        if (!gaps.isSinceFirst()) {
+            return gaps.sinceMillis();
+        }
+        boolean isFirst = token == null && tokenText.startMillis() == 0;
+        return OptionalLong.of(isFirst ? firstMillis : tokenText.startMillis());
+    }
+
+    /** Returns the events that the consumer can miss. */
+    RequiredEvents requiredEvents(@Nullable ReadableStreams limits) {
+        return RequiredEvents.of(prefixes(), filter.names(), /* key= */ null, limits);
+    }
+
+    boolean isDryRun() {
+        return isDryRun;
     }
 
     /** Returns what a poll with GROUP asks of its group, if it has to join. */
@@ -350,12 +378,18 @@ final class FeedArguments {
 
     /** Returns the filter, which excludes the system streams that the prefix does not name. */
     EventFilter filter() {
-        return FeedFilters.withoutSystemStreams(filter.filter(), filter.prefixes());
+        EventFilter selected = filter.filter();
+        if (isDryRun) {
+            selected = FeedFilters.none(filter.prefixes());
+        } else if (gapPolicy().completeness() == GapPolicy.Completeness.HISTORY) {
+            selected = selected.withQuery(selected.query().withErasedEvents());
+        }
+        return FeedFilters.withoutSystemStreams(selected, filter.prefixes());
     }
 
     /** Adds the tombstones that ERASURES selects to a filter. */
     EventFilter withErasures(EventFilter events, CommandDispatcher client) {
-        return hasErasures
+        return hasErasures && !isDryRun
                 ? FeedFilters.withErasures(
                         events, filter.prefixes(), client.permissions().userIfRestricted())
                 : events;
@@ -370,9 +404,13 @@ final class FeedArguments {
         return new FilterOptions(filterVersion, hasErasures);
     }
 
-    /** Returns the text of a token in a reply. */
-    String withFilterVersion(String text) {
-        return filterVersion == 0 ? text : text + "." + filterVersion;
+    /**
+     * Returns the text of a token in a reply. Once a consumer has caught up, the earlier trims lie
+     * behind its token, which therefore no longer needs the start.
+     */
+    String formatToken(String position, long startMillis, boolean isCaughtUp) {
+        boolean keepsStart = gaps.isSinceFirst() && (isDryRun || !isCaughtUp);
+        return new TokenText(position, filterVersion, keepsStart ? startMillis : 0).format();
     }
 
     int filterHash() {

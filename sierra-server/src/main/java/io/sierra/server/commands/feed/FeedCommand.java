@@ -14,7 +14,9 @@ import java.util.stream.IntStream;
  * [[AFTER <token>] [NAME <name>] | GROUP <group> <consumer> [ACK <token> [REJECT <partition_id>
  * <sequence> <reason> [DELAY <ms> | PARK | RELEASE]] …] [HOLD <partition_id> <stream_id>] … [LEAVE]
  * [MAXDELIVERIES <n>]] [FROM START | FROM LATEST | FROM TIME <time>] [STREAMPREFIX <prefix>] [NAMES
- * <n> <name> …] [COUNT <n>] [BLOCK <ms>] [ERASURES] [FILTERVERSION <n>] [COMPLETE] [FORMAT JSON]}.
+ * <n> <name> …] [COUNT <n>] [BLOCK <ms>] [ERASURES] [FILTERVERSION <n>] [SINCE FIRST | SINCE
+ * <time>] [COMPLETE [STREAMS | HISTORY]] [ALLOWEXPIRED ALL | ALLOWEXPIRED <time>] [DRYRUN] [FORMAT
+ * JSON]}.
  */
 final class FeedCommand implements ServerCommand {
     @Override

@@ -5,6 +5,8 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.sierra.consumers.feed.FeedEventHeader;
 import io.sierra.consumers.feed.FeedPage;
+import io.sierra.consumers.gaps.CompletenessGuard;
+import io.sierra.consumers.gaps.ErasedEvent;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.ReplyKey;
@@ -17,11 +19,14 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipPolicy;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.agrona.collections.IntArrayList;
 import org.agrona.collections.LongArrayList;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the reply to EFEED, as a map or as one JSON text. For the events that the merge has not
@@ -36,6 +41,7 @@ final class FeedPageEncoder {
 
     private final EventReader reader;
     private final EventFilter filter;
+    private final @Nullable CompletenessGuard guard;
     private final boolean isJson;
     private final EventReplyFormat fields;
     private final RespVersion version;
@@ -71,6 +77,7 @@ final class FeedPageEncoder {
         public boolean onEvent(EventView event) {
             markExpiredBefore(event.partitionSequence());
             if (sequences.getLong(lengths.size()) == event.partitionSequence()) {
+                noteIfErased(event);
                 int before = encoded.bytes().writerIndex();
                 if (filter.matches(event)) { // an erasure since the merge changes the event name
                     RespFeedEventEncoder.write(event, fields, writer);
@@ -96,6 +103,7 @@ final class FeedPageEncoder {
                     && sequences.getLong(lengths.size()) < sequence) {
                 lengths.addInt(0);
                 skipsExpired = true;
+                lacksEvents = true;
             }
         }
     }
@@ -110,6 +118,8 @@ final class FeedPageEncoder {
     private final Map<SectionKey, Section> sections = new HashMap<>();
     private int count;
     private boolean skipsExpired;
+    private boolean lacksEvents;
+    private final List<ErasedEvent> erased = new ArrayList<>();
 
     /**
      * Creates an encoder for one page.
@@ -119,12 +129,14 @@ final class FeedPageEncoder {
     FeedPageEncoder(
             EventReader reader,
             EventFilter filter,
+            @Nullable CompletenessGuard guard,
             EventReplyFormat fields,
             RespVersion version,
             ByteBufAllocator allocator,
             int longFromBytes) {
         this.reader = reader;
         this.filter = filter;
+        this.guard = guard;
         this.isJson = fields.isJson();
         this.fields = fields;
         this.version = version;
@@ -150,6 +162,26 @@ final class FeedPageEncoder {
             throw e;
         } finally {
             sections.values().forEach(section -> section.encoded.release());
+        }
+    }
+
+    /** After {@link #encode}, returns true if a deletion since the merge concerns the guard. */
+    boolean mayHaveGap() throws IOException {
+        if (guard == null) {
+            return false;
+        }
+        for (ErasedEvent event : erased) {
+            if (!guard.check(event).mayPass()) {
+                return true;
+            }
+        }
+        return lacksEvents;
+    }
+
+    private void noteIfErased(EventView event) {
+        ErasedEvent needed = guard == null ? null : guard.asErasedEvent(event);
+        if (needed != null) {
+            erased.add(needed);
         }
     }
 

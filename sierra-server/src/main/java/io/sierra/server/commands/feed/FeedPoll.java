@@ -1,13 +1,14 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.remote.NodeReader;
-import io.sierra.consumers.feed.CompletenessGuard;
-import io.sierra.consumers.feed.ExpiredEventDetector;
 import io.sierra.consumers.feed.FeedBarrier;
 import io.sierra.consumers.feed.FeedMerger;
 import io.sierra.consumers.feed.FeedPage;
 import io.sierra.consumers.feed.FeedStartResolver;
 import io.sierra.consumers.feed.PrefetchedPage;
+import io.sierra.consumers.gaps.CompletenessGuard;
+import io.sierra.consumers.gaps.ExpiredEventDetector;
+import io.sierra.consumers.gaps.GapPolicy;
 import io.sierra.consumers.monitoring.FeedConsumerStatus;
 import io.sierra.consumers.monitoring.NamedFeedConsumers;
 import io.sierra.consumers.subscription.EventFilter;
@@ -18,6 +19,7 @@ import io.sierra.server.access.Account;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.resp.CommandRejectedException;
 import java.io.IOException;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,7 @@ final class FeedPoll extends AbstractFeedPoll {
     private final FeedBarrier barrier;
     private final boolean isLocal;
     private final EventFilter filter;
+    private final GapPolicy policy;
     private final NamedFeedConsumers pollers;
 
     /** Null unless the poller has a name. */
@@ -60,6 +63,9 @@ final class FeedPoll extends AbstractFeedPoll {
                 new FeedBarrier(
                         arguments.startsAtLatest() ? StalenessGuard.NONE : client.stalenessGuard(),
                         clock);
+        // A node of 0.11.0 rejects a token with a start.
+        OptionalLong since = arguments.startMillis(node.deliversTrims() ? clock.millis() : 0);
+        this.policy = since.isPresent() ? policySince(since.getAsLong()) : arguments.gapPolicy();
         this.account = client.permissions().account();
         this.view = currentView(); // before the filter, which may already reflect a change
         this.filter =
@@ -76,13 +82,17 @@ final class FeedPoll extends AbstractFeedPoll {
         return new ClientFeedState.View(
                 arguments.groupFilter(),
                 arguments.filterOptions(),
+                policy,
+                arguments.isDryRun(),
                 arguments.fields(),
                 version(),
                 account == null ? null : account.user());
     }
 
     @Override
-    Outcome read(NodeReader reader, boolean mayWait, Runnable resume) throws IOException {
+    Outcome read(NodeReader nodeReader, boolean mayWait, Runnable resume) throws IOException {
+        NodeReader reader = nodeReader.since(policy.deliveryMillis());
+        session.useDeliveryTime(policy.deliveryMillis());
         Failure unavailable = findUnavailablePartition();
         if (unavailable instanceof Failure.NoLeader && mayWait) {
             return Outcome.RETRY_SOON;
@@ -100,9 +110,9 @@ final class FeedPoll extends AbstractFeedPoll {
                     arguments.token() == null
                             && ExpiredEventDetector.hasExpiredEventsBeforeStart(
                                     arguments.from(), start.token().next(), reader);
-            if (hasSkippedExpired && arguments.isComplete()) {
-                CompletenessGuard.checkStart(
-                        arguments.from(), start.token().next(), required, reader);
+            CompletenessGuard guard = hasSkippedExpired ? newGuard(policy, reader) : null;
+            if (guard != null) {
+                guard.checkStart(arguments.from(), start.token().next()).throwIfGap();
             }
             token = start.token();
         }
@@ -142,7 +152,8 @@ final class FeedPoll extends AbstractFeedPoll {
         }
         NodeReader kept = isCurrent ? prepared.remoteEvents() : null;
         NodeReader source = kept == null ? reader : kept;
-        FeedMerger merger = newMerger(source, filter, limit);
+        CompletenessGuard guard = newGuard(policy, source);
+        FeedMerger merger = newMerger(source, filter, limit, guard);
         boolean isUsable = hasTakenPage && view.isSameAs(currentView());
         FeedPage page = merger.merge(after, ends, isUsable ? prepared : PrefetchedPage.NONE);
         prepared = PrefetchedPage.NONE;
@@ -165,7 +176,11 @@ final class FeedPoll extends AbstractFeedPoll {
         }
         boolean isCaughtUp = page.isCaughtUp() && isCurrent;
         FeedPage whole = new FeedPage(page.events(), page.token(), isCaughtUp, skipsExpired);
-        encode(source, filter, whole, ends, arguments.withFilterVersion(page.token().encode()));
+        String text =
+                arguments.formatToken(page.token().encode(), policy.startMillis(), isCaughtUp);
+        if (!tryEncode(source, filter, whole, ends, text, guard)) {
+            return Outcome.UNFINISHED;
+        }
         next = page.isCaughtUp() ? null : pageToPrepare(merger);
         session.onReply(page.token());
         sentEvents = page.events().size();

@@ -1,4 +1,4 @@
-package io.sierra.consumers.feed;
+package io.sierra.consumers.gaps;
 
 import io.sierra.protocol.id.StreamId;
 import java.util.List;

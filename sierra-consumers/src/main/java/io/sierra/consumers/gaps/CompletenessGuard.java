@@ -1,0 +1,188 @@
+package io.sierra.consumers.gaps;
+
+import io.sierra.protocol.command.Command.Start;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ExpiredRange;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one page of a consumer from passing a gap. It reads only when the page has met a hole or an
+ * erased event, so do not call it from a visitor. See {@link GapCheck#newGuard}.
+ */
+public final class CompletenessGuard {
+    /** A search for lost events also covers this many sequences, to save one read for each hole. */
+    private static final int LOSS_LOOKAHEAD = 1_024;
+
+    private final GapCheck check;
+    private final GapPolicy policy;
+    private final RequiredEvents required;
+    private final EventReader reader;
+    private final TombstoneBudget budget;
+
+    /** By partition id, the last search for lost events. A page meets holes in ascending order. */
+    private final Map<Integer, ExpiredRange> lossSearches = new HashMap<>();
+
+    /** By partition id, the judge for the holes of the last read. */
+    private final Map<Integer, ReadJudge> judges = new HashMap<>();
+
+    private record ReadJudge(TrimJudge judge, long readEnd) {}
+
+    CompletenessGuard(GapCheck check, EventReader reader, TombstoneBudget budget) {
+        this.check = check;
+        this.policy = check.policy();
+        this.required = check.required();
+        this.reader = reader;
+        this.budget = budget;
+    }
+
+    /**
+     * Checks a range that starts and ends with a missing sequence.
+     *
+     * @param readEnd the first sequence that the consumer has not read, at least the hole's end
+     * @param watermark the watermark of that read
+     */
+    public Verdict check(int partitionId, SequenceRange hole, long readEnd, long watermark)
+            throws IOException {
+        MissedTrimFinder finder = check.trimFinder(partitionId);
+        TrimJudge judge = judgeOfRead(partitionId, hole, readEnd);
+        if (!finder.readTombstones(reader, judge, hole, watermark, budget)) {
+            return Verdict.UNDECIDED;
+        }
+        StoredTombstone trim = finder.missedTrimAt(hole);
+        if (trim != null) {
+            return expired(trim);
+        }
+        long searchEnd = Math.min(readEnd, hole.end() + LOSS_LOOKAHEAD);
+        ExpiredRange loss = findLoss(partitionId, lossSearches.get(partitionId), hole, searchEnd);
+        lossSearches.put(partitionId, loss);
+        if (isGap(loss, hole)) {
+            return lost(partitionId, loss.lostMillis());
+        }
+        // A hole without a known cause has no time, so any acceptance covers it.
+        return finder.explains(hole) || policy.allowedMillis() != GapPolicy.ALLOWS_NONE
+                ? Verdict.PASS
+                : lost(partitionId, /* lostMillis= */ 0);
+    }
+
+    private TrimJudge judgeOfRead(int partitionId, SequenceRange hole, long readEnd) {
+        ReadJudge last = judges.get(partitionId);
+        if (last == null || last.readEnd < hole.end()) {
+            last = new ReadJudge(newJudge(partitionId), readEnd);
+            judges.put(partitionId, last);
+        }
+        return last.judge;
+    }
+
+    private TrimJudge newJudge(int partitionId) {
+        return new TrimJudge(reader, partitionId, policy, required);
+    }
+
+    /** Continues a search until it has passed a hole, or found a loss that is not accepted. */
+    private ExpiredRange findLoss(
+            int partitionId, @Nullable ExpiredRange previous, SequenceRange hole, long searchEnd)
+            throws IOException {
+        ExpiredRange known = previous;
+        while (known == null || (!isUnaccepted(known) && known.endSequence() < hole.end())) {
+            long from = known == null ? hole.first() : Math.max(hole.first(), known.endSequence());
+            known = reader.findLoss(partitionId, from, searchEnd);
+            if (known.lostSequence() != ExpiredRange.NONE) {
+                check.trimFinder(partitionId).explainUpTo(known.endSequence());
+            }
+        }
+        return known;
+    }
+
+    private boolean isUnaccepted(ExpiredRange loss) {
+        return loss.lostSequence() != ExpiredRange.NONE
+                && loss.lostMillis() >= policy.firstGapMillis();
+    }
+
+    private boolean isGap(ExpiredRange loss, SequenceRange hole) {
+        return isUnaccepted(loss) && loss.lostSequence() < hole.end();
+    }
+
+    /** See {@link GapCheck#asErasedEvent}. */
+    public @Nullable ErasedEvent asErasedEvent(EventView event) {
+        return check.asErasedEvent(event);
+    }
+
+    /** Checks a result of {@link #asErasedEvent}. Never returns {@link Verdict#UNDECIDED}. */
+    public Verdict check(ErasedEvent event) throws IOException {
+        if (policy.allowedMillis() != GapPolicy.ALLOWS_NONE
+                && !check.erasureFinder(event.partitionId()).isErasedLater(reader, event)) {
+            return Verdict.PASS;
+        }
+        return gap(
+                "event %s, version %d of stream '%s', was erased before this consumer handled it"
+                        .formatted(event.name(), event.version(), event.stream()),
+                /* causeMillis= */ 0);
+    }
+
+    /**
+     * Checks a range in which a failed stream may have had events that await their redelivery.
+     * Never returns {@link Verdict#UNDECIDED}.
+     */
+    public Verdict checkRetry(int partitionId, StreamId stream, SequenceRange range)
+            throws IOException {
+        if (!required.includesStream(stream)) {
+            return Verdict.PASS;
+        }
+        TrimJudge judge = newJudge(partitionId);
+        StoredTombstone trim =
+                TombstoneScan.findNewest(
+                        reader,
+                        partitionId,
+                        range.first(),
+                        each ->
+                                each.tombstone().mayCoverStream(stream)
+                                        && judge.isMissed(each, range));
+        if (trim != null) {
+            return missed("stream '" + stream + "' have expired", trim.timeMillis());
+        }
+        ExpiredRange loss = findLoss(partitionId, /* previous= */ null, range, range.end());
+        return isGap(loss, range) ? lost(partitionId, loss.lostMillis()) : Verdict.PASS;
+    }
+
+    /**
+     * Checks that a start by time does not lie after missed events of that time or later. Never
+     * returns {@link Verdict#UNDECIDED}.
+     *
+     * @param positions by partition id, the sequences that {@code from} has resolved to
+     */
+    public Verdict checkStart(Start from, long[] positions) throws IOException {
+        StoredTombstone trim =
+                ExpiredEventDetector.findBeforeStart(
+                        from,
+                        positions,
+                        reader,
+                        each -> {
+                            int id = each.tombstone().partitionId();
+                            return newJudge(id).isMissed(each, new SequenceRange(0, positions[id]));
+                        });
+        return trim == null ? Verdict.PASS : expired(trim);
+    }
+
+    private Verdict expired(StoredTombstone trim) {
+        return missed(required.describe(trim) + " have expired", trim.timeMillis());
+    }
+
+    private Verdict lost(int partitionId, long lostMillis) {
+        return missed("partition " + partitionId + " were lost", lostMillis);
+    }
+
+    private Verdict missed(String what, long causeMillis) {
+        return gap("events of " + what + " before this consumer handled them", causeMillis);
+    }
+
+    /** Names the current time, so that one acceptance covers all gaps that exist now. */
+    private Verdict gap(String cause, long causeMillis) {
+        Instant now = Instant.ofEpochMilli(Math.max(check.clock().millis(), causeMillis));
+        return Verdict.ofGap(cause + "; to accept this gap, pass ALLOWEXPIRED " + now);
+    }
+}

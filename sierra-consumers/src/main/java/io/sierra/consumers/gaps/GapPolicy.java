@@ -1,0 +1,72 @@
+package io.sierra.consumers.gaps;
+
+import io.sierra.storage.read.ScanRange;
+
+/**
+ * Says which deleted events a consumer still receives, and which it may miss. A consumer sees the
+ * store as it was at its start, and then every change. Times are milliseconds since the Unix epoch.
+ *
+ * @param startMillis the consumer's start; 0 if it has none, or has passed all earlier deletions
+ * @param deliveryMillis trims from this time on do not hide their events; {@link
+ *     ScanRange#NO_START} if all trims do
+ * @param allowedMillis the consumer accepts the deletions and losses up to this time, inclusive
+ */
+public record GapPolicy(
+        Completeness completeness, long startMillis, long deliveryMillis, long allowedMillis) {
+    /** The {@link #allowedMillis} of a consumer that accepts no gap. */
+    public static final long ALLOWS_NONE = -1;
+
+    /** For a consumer without a start that passes every gap. */
+    public static final GapPolicy UNCHECKED = withoutStart(Completeness.NONE, ALLOWS_NONE);
+
+    /** The events that a consumer must not miss. */
+    public enum Completeness {
+        NONE,
+
+        /** The events that were readable at or after its start. */
+        SINCE_START,
+
+        /** Also the earlier events of the streams that have not been deleted. */
+        STREAMS,
+
+        /** All events that were ever stored, with their payloads. */
+        HISTORY
+    }
+
+    /** Returns the policy of a consumer from which all trims hide their events. */
+    public static GapPolicy withoutStart(Completeness completeness, long allowedMillis) {
+        return new GapPolicy(completeness, /* startMillis= */ 0, ScanRange.NO_START, allowedMillis);
+    }
+
+    /**
+     * Returns this policy for a consumer with a start. A consumer that needs earlier events also
+     * receives those that were trimmed since a recent acceptance. Otherwise, it could never start
+     * in a store that trims continuously.
+     */
+    public GapPolicy withStart(long millis, long eraseDelayMillis) {
+        boolean isAcceptanceRecent =
+                allowedMillis != ALLOWS_NONE
+                        && millis - eraseDelayMillis < allowedMillis
+                        && allowedMillis < millis;
+        long delivery = needsEarlierEvents() && isAcceptanceRecent ? allowedMillis : millis;
+        return new GapPolicy(completeness, millis, delivery, allowedMillis);
+    }
+
+    public boolean isChecked() {
+        return completeness != Completeness.NONE;
+    }
+
+    private boolean needsEarlierEvents() {
+        return completeness == Completeness.STREAMS || completeness == Completeness.HISTORY;
+    }
+
+    /** Returns the time before which no trim or loss is a gap. */
+    long firstGapMillis() {
+        return needsEarlierEvents() ? allowedMillis + 1 : Math.max(allowedMillis + 1, startMillis);
+    }
+
+    /** Returns true if a trim at this time is no gap, provided that its stream has been deleted. */
+    boolean acceptsDeletedStream(long trimMillis) {
+        return completeness == Completeness.STREAMS && trimMillis < startMillis;
+    }
+}

@@ -1,0 +1,27 @@
+package io.sierra.consumers.gaps;
+
+import io.sierra.server.resp.CommandRejectedException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Says whether a consumer may pass a hole or an erased event.
+ *
+ * @param error the {@code EXPIRED} reply; null if there is no gap, or none has been found yet
+ */
+public record Verdict(boolean mayPass, @Nullable String error) {
+    public static final Verdict PASS = new Verdict(/* mayPass= */ true, /* error= */ null);
+
+    /** Tombstones remain to be read. The consumer stops here for now, and asks its next guard. */
+    public static final Verdict UNDECIDED = new Verdict(/* mayPass= */ false, /* error= */ null);
+
+    static Verdict ofGap(String message) {
+        return new Verdict(/* mayPass= */ false, "EXPIRED " + message);
+    }
+
+    /** Rejects the command if there is a gap. */
+    public void throwIfGap() {
+        if (error != null) {
+            throw new CommandRejectedException(error);
+        }
+    }
+}
