@@ -33,12 +33,14 @@ from sierradb import (
     AsyncTransaction,
     DiskFullError,
     DivergedError,
+    ErasedEventError,
     Event,
     Filter,
     KeyReusedError,
     NewEvent,
     ReadModelTimeoutError,
     RetryTimeoutError,
+    SierraError,
     Snapshots,
 )
 
@@ -138,6 +140,13 @@ async def get_balances() -> dict[str, int]:
 @app.exception_handler(KeyReusedError)
 async def report_reused_key(request: Request, error: Exception) -> JSONResponse:
     return JSONResponse({"detail": "the key belongs to another request"}, 422)
+
+
+@app.exception_handler(SierraError)
+async def report_erasure(request: Request, error: SierraError) -> JSONResponse:
+    if not isinstance(error, ErasedEventError) and error.code != "ERASED":  # the code of an erased receipt
+        raise error
+    return JSONResponse({"detail": "the account is erased"}, 410)
 
 
 @app.exception_handler(DiskFullError)

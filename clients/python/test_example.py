@@ -45,7 +45,8 @@ def test_long_account_has_a_snapshot_until_its_erasure(store, monkeypatch):
     assert [book("Deposited", 1) for _ in range(4)] == [1, 2, 3, 4]
     assert [event.data["balance"] for event in asyncio.run(store.read(ADA + "~"))] == [2]
     asyncio.run(store.erase(ADA))
-    assert book("Deposited", 1) == 1
+    with pytest.raises(example.ErasedEventError):
+        book("Deposited", 1)
 
 
 def test_read_model_adds_each_event(store):

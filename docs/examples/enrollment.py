@@ -1,6 +1,6 @@
 """Course enrollment in one tag. Run a rule with, for example, store.decide(enroll, "ada", "math").
 
-Ids must not contain slashes or braces.
+Ids must not contain slashes or braces. An erasure frees no id, address or seat.
 """
 
 from datetime import timedelta
@@ -15,8 +15,8 @@ def open_course(tx: Transaction, course: str, capacity: int) -> str:
 
 
 def register(tx: Transaction, student: str, email_hash: str) -> str:
-    claims = tx.read(f"email-{email_hash}:{{school}}")
-    if tx.read(f"student-{student}:{{school}}"):
+    claims = tx.read(f"email-{email_hash}:{{school}}", allow_erased=True)
+    if tx.read(f"student-{student}:{{school}}", allow_erased=True):
         return "registered"
     if claims:
         return "the address is taken"
@@ -28,6 +28,11 @@ def register(tx: Transaction, student: str, email_hash: str) -> str:
 def state(tx: Transaction, seat: str) -> str:
     events = tx.read(seat)
     return events[-1].name if events else "SeatExpired"
+
+
+def is_taken(tx: Transaction, seat: str) -> bool:
+    events = tx.read(seat, allow_erased=True)
+    return bool(events) and events[-1].name != "SeatExpired"
 
 
 def enroll(tx: Transaction, student: str, course: str, due: timedelta = timedelta(minutes=30)) -> str:
@@ -43,7 +48,7 @@ def enroll(tx: Transaction, student: str, course: str, due: timedelta = timedelt
         (of_student, 5, "the student has five courses"),
     ):
         seats = {event.data["seat"] for event in events[1:]}
-        if len(seats) >= limit and sum(state(tx, each) != "SeatExpired" for each in seats) >= limit:
+        if len(seats) >= limit and sum(is_taken(tx, each) for each in seats) >= limit:
             return refusal
     for owner in owners:
         tx.append(owner, NewEvent("SeatAssigned", {"seat": seat}))

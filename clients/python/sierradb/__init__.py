@@ -6,6 +6,7 @@ from ._decision import Outcome
 from ._errors import (
     DiskFullError,
     DivergedError,
+    ErasedEventError,
     ExpiredError,
     KeyReusedError,
     MissedEventsError,
@@ -29,6 +30,7 @@ __all__ = [
     "Delay",
     "DiskFullError",
     "DivergedError",
+    "ErasedEventError",
     "Event",
     "ExpiredError",
     "Filter",

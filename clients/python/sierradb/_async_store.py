@@ -10,6 +10,7 @@ from ._base_store import BaseStore
 from ._concurrency.blocking import refuse_generator
 from ._consumers.async_worker import AsyncWorker
 from ._consumers.follower import Follower
+from ._consumers.gaps import AllowExpired, GapPolicy
 from ._consumers.member import Handler, Member, WorkOptions, require_handler
 from ._decision import Execution, Outcome
 from ._events import Event, NewEvent
@@ -79,12 +80,13 @@ class AsyncStore(BaseStore):
         *,
         snapshots: Snapshots | None = None,
         allow_trimmed: bool = False,
+        allow_erased: bool = False,
     ) -> T:
         """Returns the state after a stream's events, which are read page by page. See `Store.fold`."""
-        return await Fold(stream, initial, evolve, snapshots, allow_trimmed).run(self._new_call())
+        return await Fold(stream, initial, evolve, snapshots, allow_trimmed, allow_erased).run(self._new_call())
 
     async def erase(self, stream: str) -> int:
-        """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""
+        """Permanently erases a stream's contents, snapshots and receipts, and returns the number of events."""
         return await writes.erase(self._new_call(), stream)
 
     async def decide[**P, T](
@@ -142,13 +144,12 @@ class AsyncStore(BaseStore):
         *,
         name: str | None = None,
         start: Start = "start",
-        allow_expired: bool = False,
+        allow_expired: AllowExpired = False,
         stop: asyncio.Event | None = None,
     ) -> AsyncIterator[Page]:
         """Yields the pages after a token until `stop` is set. See `Store.follow`."""
-        follower = Follower(
-            self._pool, filter, self._stop_condition(stop), name=name, start=start, allow_expired=allow_expired
-        )
+        gaps = GapPolicy("the consumer", allow_expired)
+        follower = Follower(self._pool, filter, self._stop_condition(stop), gaps, name=name, start=start)
         while page := await follower.poll(token):
             token = page.token
             yield page
@@ -162,7 +163,7 @@ class AsyncStore(BaseStore):
         *,
         tables: Sequence[str],
         on_deletion: ProjectionHandler | None = None,
-        allow_expired: bool = False,
+        allow_expired: AllowExpired = False,
         until_caught_up: bool = False,
         stop: asyncio.Event | None = None,
     ) -> None:
@@ -187,7 +188,7 @@ class AsyncStore(BaseStore):
         *,
         tables: Sequence[str] | None = None,
         filter: Filter | None = None,
-        allow_expired: bool = False,
+        allow_expired: AllowExpired = False,
     ) -> None:
         """Empties a read model and rewinds its checkpoint, in one transaction. See `Store.reset`."""
         await Reset(self._pool, name, db, ResetOptions(clear, tables, filter, allow_expired), self._timeout).run()
@@ -204,7 +205,7 @@ class AsyncStore(BaseStore):
         timeout: float | None = None,
         concurrency: int = 1,
         grace: float = 10,
-        allow_expired: bool = False,
+        allow_expired: AllowExpired = False,
         stop: asyncio.Event | None = None,
     ) -> None:
         """Handles a group's events at least once, in up to `concurrency` tasks. See `Store.work`.

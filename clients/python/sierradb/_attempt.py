@@ -43,7 +43,7 @@ class Attempt:
             reparse(history.events)  # now, because any time between the read and the commit invites another conflict
         return Attempt(self._call, self._metadata, self._histories)
 
-    async def read(self, ranges: Sequence[Range], allow_trimmed: bool) -> list[list[Event]]:
+    async def read(self, ranges: Sequence[Range], allow_trimmed: bool, allow_erased: bool) -> list[list[Event]]:
         missing = [
             History(wanted, version=self._versions.get(wanted.stream), earlier=self._earlier.get(wanted))
             for wanted in ranges
@@ -53,7 +53,7 @@ class Attempt:
         for history in missing:
             self._histories[history.range] = history
             self._pin(history)
-        return [self._events(wanted, allow_trimmed) for wanted in ranges]
+        return [self._events(wanted, allow_trimmed, allow_erased) for wanted in ranges]
 
     async def fold[T](self, fold: Fold[T]) -> T:
         try:
@@ -143,10 +143,12 @@ class Attempt:
         if history.exists:
             self._existing.add(stream)
 
-    def _events(self, wanted: Range, allow_trimmed: bool) -> list[Event]:
+    def _events(self, wanted: Range, allow_trimmed: bool, allow_erased: bool) -> list[Event]:
         history = self._histories[wanted]
         if not allow_trimmed and not history.is_complete:
             raise TrimmedError(f"TRIMMED {wanted.stream} lacks events: pass allow_trimmed=True to decide without them")
+        if not allow_erased:
+            history.require_no_erased_event()
         return list(history.events)
 
     def _checks(self) -> list[Command]:

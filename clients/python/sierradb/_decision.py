@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from ._attempt import Attempt
 from ._concurrency.turns import Contender
-from ._errors import KeyReusedError, RetryTimeoutError, SierraError
+from ._errors import ErasedEventError, KeyReusedError, RetryTimeoutError, SierraError
 from ._events import ERASED, Event, NewEvent
 from ._json import Json, parse, serialize
 from ._metadata import Metadata
@@ -60,7 +60,7 @@ class Execution:
 
     async def earlier_outcome(self, key: str) -> Outcome[Json] | None:
         """Looks for the key's receipt. The attempt then conflicts with any concurrent repetition."""
-        (receipts,) = await self.attempt.read([Range(key, last=1)], allow_trimmed=True)
+        (receipts,) = await self.attempt.read([Range(key, last=1)], allow_trimmed=True, allow_erased=True)
         return self._outcome_of(receipts[0]) if receipts else None
 
     async def commit[T](self, result: T) -> Outcome[T] | None:
@@ -74,7 +74,7 @@ class Execution:
 
     async def restart_after(self, error: Exception) -> bool:
         """Prepares the next attempt if inconsistent reads may have caused the decision's exception."""
-        if isinstance(error, RetryTimeoutError) or await self.attempt.is_current():
+        if isinstance(error, (RetryTimeoutError, ErasedEventError)) or await self.attempt.is_current():
             return False
         await self._restart(None)
         return True

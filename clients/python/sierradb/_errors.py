@@ -34,6 +34,10 @@ class TrimmedError(SierraError):
     """The requested range of a stream lacks some of its events."""
 
 
+class ErasedEventError(SierraError):
+    """A fold, or a read of a decision, has met an erased event."""
+
+
 class DiskFullError(SierraError):
     """Nothing was stored, because the server's disk is full or cannot be written."""
 
@@ -59,7 +63,7 @@ class MissedEventsError(SierraError):
 
 
 class ExpiredError(SierraError):
-    """Events that a consumer may need have expired, or events that a read model needs are erased."""
+    """Events that a consumer needs have expired or are lost, or events that a read model needs are erased."""
 
 
 class ReadModelTimeoutError(SierraError):

@@ -11,6 +11,7 @@ from redis.asyncio import Redis as AsyncRedis
 from ._base_store import BaseStore
 from ._concurrency.blocking import NEEDS_ASYNC_STORE, refuse_async, refuse_generator, run
 from ._consumers.follower import Follower
+from ._consumers.gaps import AllowExpired, GapPolicy
 from ._consumers.member import Handler, Member, WorkOptions, require_handler
 from ._consumers.worker import Worker
 from ._decision import Execution, Outcome
@@ -91,24 +92,26 @@ class Store(BaseStore):
         *,
         snapshots: Snapshots | None = None,
         allow_trimmed: bool = False,
+        allow_erased: bool = False,
     ) -> T:
         """Returns the state after a stream's events, which are read page by page.
 
         Args:
             initial: Returns a new state for an empty stream. A number, a string or None needs no function.
-            evolve: Returns the next state for a state and an event, and depends on nothing else. The function must
-                also accept erased events, whose name is `$erased`.
+            evolve: Returns the next state for a state and an event, and depends on nothing else.
             snapshots: Caches the state in the stream `<stream>~`. A failure to do so is only a warning.
                 The result is then always the state as read back from JSON.
             allow_trimmed: Folds the remaining events instead of raising `TrimmedError`.
+            allow_erased: Passes erased events, with the name `$erased`, instead of raising `ErasedEventError`.
 
         Raises:
             TrimmedError: The stream lacks events, or was trimmed or deleted during the fold.
+            ErasedEventError: The stream has an erased event.
         """
-        return run(Fold(stream, initial, evolve, snapshots, allow_trimmed).run(self._new_call()))
+        return run(Fold(stream, initial, evolve, snapshots, allow_trimmed, allow_erased).run(self._new_call()))
 
     def erase(self, stream: str) -> int:
-        """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""
+        """Permanently erases a stream's contents, snapshots and receipts, and returns the number of events."""
         return run(writes.erase(self._new_call(), stream))
 
     def decide[**P, T](
@@ -179,20 +182,20 @@ class Store(BaseStore):
         *,
         name: str | None = None,
         start: Start = "start",
-        allow_expired: bool = False,
+        allow_expired: AllowExpired = False,
         stop: threading.Event | None = None,
     ) -> Iterator[Page]:
         """Yields the pages after a token until `stop` is set. An idle store yields empty pages.
 
         With a `name`, the server reports the consumer's lag in its metrics and its console.
         An empty token begins at `start`: "start", "latest" or a time.
+        `allow_expired` accepts the gaps up to the time that an `ExpiredError` names. True accepts all, also later ones.
 
         Raises:
-            ExpiredError: Events under the filter's prefixes have expired, and `allow_expired` is not set.
+            ExpiredError: Selected events that existed at the first poll or later were removed before their delivery.
         """
-        follower = Follower(
-            self._pool, filter, self._stop_condition(stop), name=name, start=start, allow_expired=allow_expired
-        )
+        gaps = GapPolicy("the consumer", allow_expired)
+        follower = Follower(self._pool, filter, self._stop_condition(stop), gaps, name=name, start=start)
         while page := run(follower.poll(token)):
             token = page.token
             yield page
@@ -206,7 +209,7 @@ class Store(BaseStore):
         *,
         tables: Sequence[str],
         on_deletion: ProjectionHandler | None = None,
-        allow_expired: bool = False,
+        allow_expired: AllowExpired = False,
         until_caught_up: bool = False,
         stop: threading.Event | None = None,
     ) -> None:
@@ -221,8 +224,8 @@ class Store(BaseStore):
             filter: Must list the names of the events that the handler applies.
             tables: The tables that only this read model changes. Their common schema also holds the checkpoint.
             on_deletion: Like `handler`, for the tombstones `StreamErased` and `StreamTrimmed`. Part of the filter.
-                With this handler, erased events are skipped.
-            allow_expired: Skips expired and erased events instead of raising `ExpiredError`.
+                With this handler, erased events and streams that were deleted before the first start are no gap.
+            allow_expired: Accepts gaps, as for `follow`.
             until_caught_up: Returns once the read model has reached the end of the feed.
 
         Raises:
@@ -230,8 +233,7 @@ class Store(BaseStore):
             MissedEventsError: The read model has already passed events that the filter adds.
             SupersededError: With `until_caught_up`, the checkpoint has a higher filter version. Otherwise the call
                 then only waits for its stop.
-            ExpiredError: Events under the filter's prefixes have expired, or selected events are erased, before the
-                read model has passed them.
+            ExpiredError: Selected events were removed or erased before the read model applied them.
             DivergedError: A restore has removed events that the read model has passed.
         """
         options = ProjectOptions(handler, filter, tables, on_deletion, allow_expired, until_caught_up)
@@ -259,7 +261,7 @@ class Store(BaseStore):
         *,
         tables: Sequence[str] | None = None,
         filter: Filter | None = None,
-        allow_expired: bool = False,
+        allow_expired: AllowExpired = False,
     ) -> None:
         """Empties a read model and rewinds its checkpoint, in one transaction. Running instances then start again.
 
@@ -268,7 +270,7 @@ class Store(BaseStore):
                 the function cannot commit, and can run more than once.
             tables: As for `project`. The default is the tables that the checkpoint records.
             filter: Replaces the filter that the checkpoint records. With `tables`, a lost checkpoint is created.
-            allow_expired: Clears the read model even if events that it needs have expired or are erased.
+            allow_expired: Accepts gaps, as for `follow`. `project` then needs the same value.
 
         Raises:
             ExpiredError: The read model cannot be rebuilt completely. Nothing has changed.
@@ -290,7 +292,7 @@ class Store(BaseStore):
         timeout: float | None = None,
         concurrency: int = 1,
         grace: float = 10,
-        allow_expired: bool = False,
+        allow_expired: AllowExpired = False,
         stop: threading.Event | None = None,
     ) -> None:
         """Handles a group's events at least once, until `stop` is set.
@@ -305,10 +307,10 @@ class Store(BaseStore):
                 See `time_left`.
             concurrency: The number of threads that handle different streams. With 1, that is the calling thread.
             grace: The seconds for which running handlers can continue after a stop. See `time_left`.
-            allow_expired: Skips expired events instead of raising `ExpiredError`.
+            allow_expired: Accepts gaps, as for `follow`.
 
         Raises:
-            ExpiredError: Events under the filter's prefixes have expired before the group has handled them.
+            ExpiredError: Selected events that existed at the group's start or later were removed before their delivery.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError(NEEDS_ASYNC_STORE)

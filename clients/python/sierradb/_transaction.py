@@ -46,7 +46,13 @@ class Transaction(_BaseTransaction):
     """One attempt of a decision. All its streams need a common tag, such as `{show-1}`."""
 
     def read(
-        self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
+        self,
+        stream: str,
+        *,
+        after: int | None = None,
+        last: int | None = None,
+        allow_trimmed: bool = False,
+        allow_erased: bool = False,
     ) -> list[Event]:
         """Returns the stored events, without this attempt's appends. The decision runs again if the stream changes.
 
@@ -54,16 +60,18 @@ class Transaction(_BaseTransaction):
             after: Returns only the events after this version, such as the version of a snapshot.
             last: Returns at most this many of the newest events, oldest first.
             allow_trimmed: Returns the remaining events instead of raising `TrimmedError`.
+            allow_erased: Returns erased events, with the name `$erased`, instead of raising `ErasedEventError`.
 
         Raises:
             TrimmedError: Requested events are missing, or a deletion or restore has removed the version `after`.
+            ErasedEventError: A requested event is erased.
         """
-        (events,) = run(self._attempt.read([Range.of(stream, after, last)], allow_trimmed))
+        (events,) = run(self._attempt.read([Range.of(stream, after, last)], allow_trimmed, allow_erased))
         return events
 
-    def read_many(self, *streams: str, allow_trimmed: bool = False) -> list[list[Event]]:
+    def read_many(self, *streams: str, allow_trimmed: bool = False, allow_erased: bool = False) -> list[list[Event]]:
         """Reads several streams in one round trip, and returns the events of each."""
-        return run(self._attempt.read([Range.of(stream) for stream in streams], allow_trimmed))
+        return run(self._attempt.read([Range.of(stream) for stream in streams], allow_trimmed, allow_erased))
 
     def fold[T](
         self,
@@ -73,9 +81,10 @@ class Transaction(_BaseTransaction):
         *,
         snapshots: Snapshots | None = None,
         allow_trimmed: bool = False,
+        allow_erased: bool = False,
     ) -> T:
         """Returns the state like `Store.fold`. The decision runs again if the stream changes."""
-        return run(self._attempt.fold(Fold(stream, initial, evolve, snapshots, allow_trimmed)))
+        return run(self._attempt.fold(Fold(stream, initial, evolve, snapshots, allow_trimmed, allow_erased)))
 
 
 class AsyncTransaction(_BaseTransaction):
@@ -87,14 +96,22 @@ class AsyncTransaction(_BaseTransaction):
         self._has_failed_read = False
 
     def read(
-        self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
+        self,
+        stream: str,
+        *,
+        after: int | None = None,
+        last: int | None = None,
+        allow_trimmed: bool = False,
+        allow_erased: bool = False,
     ) -> Coroutine[Any, Any, list[Event]]:
         """Returns the stored events. See `Transaction.read`."""
-        return self._track(self._read_one(Range.of(stream, after, last), allow_trimmed))
+        return self._track(self._read_one(Range.of(stream, after, last), allow_trimmed, allow_erased))
 
-    def read_many(self, *streams: str, allow_trimmed: bool = False) -> Coroutine[Any, Any, list[list[Event]]]:
+    def read_many(
+        self, *streams: str, allow_trimmed: bool = False, allow_erased: bool = False
+    ) -> Coroutine[Any, Any, list[list[Event]]]:
         """Reads several streams in one round trip, and returns the events of each."""
-        return self._track(self._read([Range.of(stream) for stream in streams], allow_trimmed))
+        return self._track(self._read([Range.of(stream) for stream in streams], allow_trimmed, allow_erased))
 
     def fold[T](
         self,
@@ -104,21 +121,22 @@ class AsyncTransaction(_BaseTransaction):
         *,
         snapshots: Snapshots | None = None,
         allow_trimmed: bool = False,
+        allow_erased: bool = False,
     ) -> Coroutine[Any, Any, T]:
         """Returns the state after the stored events. See `Transaction.fold`."""
-        return self._track(self._fold(Fold(stream, initial, evolve, snapshots, allow_trimmed)))
+        return self._track(self._fold(Fold(stream, initial, evolve, snapshots, allow_trimmed, allow_erased)))
 
     def _track[T](self, read: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
         self._reads.append(read)
         return read
 
-    async def _read_one(self, wanted: Range, allow_trimmed: bool) -> list[Event]:
-        (events,) = await self._read([wanted], allow_trimmed)
+    async def _read_one(self, wanted: Range, allow_trimmed: bool, allow_erased: bool) -> list[Event]:
+        (events,) = await self._read([wanted], allow_trimmed, allow_erased)
         return events
 
-    async def _read(self, ranges: list[Range], allow_trimmed: bool) -> list[list[Event]]:
+    async def _read(self, ranges: list[Range], allow_trimmed: bool, allow_erased: bool) -> list[list[Event]]:
         try:
-            return await self._attempt.read(ranges, allow_trimmed)
+            return await self._attempt.read(ranges, allow_trimmed, allow_erased)
         except BaseException:
             self._has_failed_read = True
             raise

@@ -169,10 +169,49 @@ def test_receipts(store, stream):
     assert names(store, stream) == ["Added"]
 
 
+def test_erase_includes_the_receipts_of_its_events(store, stream):
+    def request(suffix):
+        key = f"request:{stream}{suffix}"
+        return code_of(store.execute, lambda tx: tx.append(stream + suffix, EVENT), key=key, fingerprint="a")
+
+    assert (request("erased"), request("kept")) == (None, None)
+    assert store.erase(stream + "erased") == 1
+    assert (request("erased"), request("kept")) == ("ERASED", None)
+
+
+@pytest.mark.parametrize(
+    "read",
+    [
+        lambda tx, stream, **options: tx.read(stream, **options),
+        lambda tx, stream, **options: tx.read(stream, last=2, **options),
+        lambda tx, stream, **options: tx.read(stream, after=0, **options),
+        lambda tx, stream, **options: tx.read_many(stream + "other", stream, **options),
+        lambda tx, stream, **options: tx.fold(stream, 0, lambda count, _: count + 1, **options),
+    ],
+)
+def test_decision_fails_at_an_erased_event_unless_that_read_allows_it(store, stream, read):
+    def decision(tx, **options):
+        read(tx, stream, allow_erased=True)
+        read(tx, stream, **options)
+        tx.append(stream + "other", EVENT)
+
+    store.append(stream, EVENT, EVENT)
+    store.erase(stream)
+    store.append(stream, EVENT)
+    assert code_of(store.decide, decision, allow_trimmed=True) == "ERASEDEVENT"
+    assert names(store, stream + "other") == []
+    store.decide(decision, allow_erased=True)
+    assert len(store.decide(lambda tx: tx.read(stream, last=1))) == 1
+
+
 def test_erase_includes_the_snapshots(store, stream):
     def contents():
         return store.fold(
-            stream, list, lambda seen, event: [*seen, event.data], snapshots=Snapshots(name="test", every=2)
+            stream,
+            list,
+            lambda seen, event: [*seen, event.data],
+            snapshots=Snapshots(name="test", every=2),
+            allow_erased=True,
         )
 
     assert store.erase(stream) == 0

@@ -1,7 +1,5 @@
 """Gaps in reads, followers, read models and workers."""
 
-import base64
-import json
 import sqlite3
 import threading
 from contextlib import closing
@@ -9,24 +7,15 @@ from datetime import UTC, datetime
 
 import pytest
 from bookings import BOOKED, CREATE, TABLES, clear
-from fake_server import Error, page, row, scan
-from sierradb import DivergedError, ExpiredError, Filter, ProjectionError, Store, TrimmedError
+from fake_server import Error, page
+from sierradb import DivergedError, ExpiredError, Filter, ProjectionError, SierraError, Store, TrimmedError
 
-AT_SEQUENCE_9 = base64.urlsafe_b64encode(b"\x01hash\x01\x09hashcrc.").decode().rstrip("=")
-
-
-def tombstone(name, fields, version=0):
-    event = row(version, json.dumps({"first_sequence": 0, "last_sequence": 5, **fields}), sequence=10 + version)
-    event[3] = name
-    return event
-
-
-def policy(prefix, *exceptions, version=0):
-    return tombstone("PrefixExpired", {"prefix": prefix, "except": exceptions}, version)
-
-
-def trim(stream):
-    return tombstone("StreamTrimmed", {"stream": stream, "first_version": 0, "last_version": 1})
+TIME = "2027-01-09T18:29:56.123Z"
+CAUSE = "events of stream 'order-2' have expired before this consumer handled them"
+GAP = Error(f"EXPIRED {CAUSE}; to accept this gap, pass ALLOWEXPIRED {TIME}")
+OLD_GAP = Error(f"EXPIRED {CAUSE}; to skip them, poll without COMPLETE")
+OLD_NODE = Error("INVALIDARG unexpected string: expected an option, but got 'SINCE'")
+ACCEPTED = datetime.fromisoformat(TIME)
 
 
 def project(store, prefixes, **options):
@@ -40,55 +29,78 @@ def follow(store, prefixes, **options):
     return next(store.follow(filter=Filter(prefixes=prefixes), **options))
 
 
-def reset(store, prefixes):
+def reset(store, prefixes, **options):
     with closing(sqlite3.connect(":memory:")) as db:
         db.execute(CREATE)
-        store.reset("orders", db, clear, tables=TABLES, filter=Filter(prefixes=prefixes, names=["Added"]))
+        store.reset("orders", db, clear, tables=TABLES, filter=Filter(prefixes=prefixes, names=["Added"]), **options)
+
+
+def page_with_erased(stream, former_name):
+    reply = page(stream)
+    reply["events"][0][4], reply["events"][0][-1] = "$erased", former_name
+    return reply
 
 
 @pytest.fixture
 def store(server):
-    server.defaults["EFEED"] = page() | {"token": AT_SEQUENCE_9, "expired": 1}
     with Store.connect(server.url) as store:
         yield store
 
 
-@pytest.mark.parametrize("consume", [project, follow, reset])
 @pytest.mark.parametrize(
-    ("prefixes", "expiry"),
+    ("consume", "options", "words"),
     [
-        (["order-"], policy("cart-")),
-        (["order-"], policy("", "ord*")),
-        (["order-"], trim("cart-1")),
-        ([], trim("order-1~")),
-        ([], trim("$group-mail")),
-        ([], trim("$deadline-order-1")),
-        ([], policy("$deadline-")),
-        ([], policy("request:")),
-        ([], tombstone("PrefixExpired", {"prefix": "", "events_end": 0})),
-        ([], trim("request:{1}:a")),
+        (follow, {}, "COMPLETE"),
+        (follow, {"allow_expired": True}, ""),
+        (follow, {"allow_expired": ACCEPTED}, "COMPLETE ALLOWEXPIRED 2027-01-09T18:29:56.123+00:00"),
+        (project, {}, "COMPLETE HISTORY"),
+        (project, {"allow_expired": True}, ""),
+        (project, {"on_deletion": print}, "COMPLETE STREAMS"),
+        (reset, {}, "COMPLETE HISTORY DRYRUN"),
     ],
 )
-def test_other_streams_may_expire(server, store, consume, prefixes, expiry):
-    server.script("ESCAN", scan(expiry))
-    consume(store, prefixes)
+def test_consumer_tells_the_server_what_it_needs(server, store, consume, options, words):
+    consume(store, ["order-"], **options)
+    (poll,) = server.received("EFEED")
+    assert poll.partition(" SINCE FIRST")[2].partition(" FIELDS")[0].strip() == words
+    assert not server.received("ESCAN")
 
 
 @pytest.mark.parametrize("consume", [project, follow, reset])
+def test_error_says_how_to_accept_the_gap(server, store, consume):
+    server.script("EFEED", GAP)
+    with pytest.raises(ExpiredError) as raised:
+        consume(store, [])
+    assert f'{CAUSE}. To accept this gap, pass allow_expired=datetime.fromisoformat("{TIME}")' in str(raised.value)
+
+
+@pytest.mark.parametrize("consume", [project, follow, reset])
+@pytest.mark.parametrize("time", [TIME, 1799519396123, datetime(2027, 1, 9, tzinfo=UTC).replace(tzinfo=None)])
+def test_time_of_another_type_does_not_accept_every_gap(store, consume, time):
+    with pytest.raises(ValueError, match="a datetime with a time zone"):
+        consume(store, [], allow_expired=time)
+
+
+@pytest.mark.parametrize("reply", [page(), page_with_erased("order-1", "Paid"), page_with_erased("order-1~", "Added")])
+def test_older_node_gets_a_plain_complete_poll(server, store, reply):
+    server.script("EFEED", OLD_NODE, reply)
+    project(store, [])
+    assert " NAME orders BLOCK 500 COMPLETE FIELDS" in server.received("EFEED")[1]
+
+
 @pytest.mark.parametrize(
-    ("prefixes", "scans", "message"),
+    ("consume", "options", "replies"),
     [
-        ([], [scan(policy("re"))], r"of re\*"),
-        (["order-"], [scan(policy("o", "order-1*", "order-"))], r"of o\*"),
-        (["order-"], [scan(policy("request:", version=1)), scan(trim("order-1"))], "order-1"),
-        (["order-"], [scan()], "no tombstone"),
-        (["order-"], [Error("NOPERM no permission")], "no tombstone"),
+        (follow, {}, [OLD_GAP]),
+        (follow, {"allow_expired": ACCEPTED}, []),
+        (project, {}, [page_with_erased("order-1", "Added")]),
+        (reset, {}, []),
     ],
 )
-def test_possibly_needed_events_stop_the_consumer(server, store, consume, prefixes, scans, message):
-    server.script("ESCAN", *scans)
-    with pytest.raises(ExpiredError, match=message):
-        consume(store, prefixes)
+def test_older_node_cannot_judge_a_gap(server, store, consume, options, replies):
+    server.script("EFEED", OLD_NODE, *replies)
+    with pytest.raises(SierraError, match=r"needs SierraDB 0\.12\.0 on every node"):
+        consume(store, [], **options)
 
 
 def test_on_deletion_without_prefixes_needs_the_permission_to_read_the_tombstones(server, store):
@@ -100,18 +112,6 @@ def test_on_deletion_without_prefixes_needs_the_permission_to_read_the_tombstone
     project(store, ["order-"], on_deletion=print, allow_expired=True)
 
 
-def test_follower_can_accept_gaps(server, store):
-    assert follow(store, [], allow_expired=True).expired
-    assert not server.received("ESCAN")
-
-
-def test_follower_needs_no_events_before_its_start_time(server, store):
-    server.defaults["ESCAN"] = scan(tombstone("PrefixExpired", {"prefix": "order-", "latest_time": 1000}))
-    follow(store, [], start=datetime.fromtimestamp(1.25, UTC))
-    with pytest.raises(ExpiredError):
-        follow(store, [], start=datetime.fromtimestamp(1, UTC))
-
-
 def test_restored_store_says_how_to_rebuild(server, store):
     server.script("EFEED", Error("DIVERGED partition 0"))
     with pytest.raises(DivergedError, match="new name"):
@@ -119,9 +119,9 @@ def test_restored_store_says_how_to_rebuild(server, store):
 
 
 def test_worker_stops_at_a_gap_and_leaves(connect, server):
-    server.script("EFEED", page("order-1"), Error("EXPIRED events of order-2 have expired; to skip them, poll again"))
+    server.script("EFEED", page("order-1"), GAP)
     handled = []
-    with pytest.raises(ExpiredError, match=r"'mail' .*order-2 have expired\).* pass allow_expired=True"):
+    with pytest.raises(ExpiredError, match=f"'mail' .*{CAUSE}.* pass allow_expired=.*{TIME}"):
         connect(server.url).work("mail", handler=handled.append)
     *polls, leave = server.received("EFEED")
     assert [poll.endswith(" COMPLETE") for poll in polls] == [True, True]

@@ -11,7 +11,7 @@ from uuid import uuid4
 
 import pytest
 from fake_server import SILENCE, Error, row, scan
-from sierradb import AsyncStore, Filter, NewEvent, Snapshots, Store, TrimmedError
+from sierradb import AsyncStore, ErasedEventError, Filter, NewEvent, Snapshots, Store, TrimmedError
 from sierradb._streams.snapshots import SnapshotCache
 
 EVENT = NewEvent("Added", 1)
@@ -43,10 +43,10 @@ def replay(events):
     return Log([(event.version, event.data) for event in events])
 
 
-def applied(store, stream, snapshots=EVERY_3):
+def applied(store, stream, snapshots=EVERY_3, **options):
     """Checks a fold against a replay, and returns the versions that `evolve` has seen."""
     evolve = Recorder()
-    assert store.fold(stream, Log, evolve, snapshots=snapshots) == replay(store.read(stream))
+    assert store.fold(stream, Log, evolve, snapshots=snapshots, **options) == replay(store.read(stream))
     return evolve.versions
 
 
@@ -111,6 +111,8 @@ def test_fold_equals_a_full_replay(store, command, stream, stored, small_pages, 
             return store.decide(decision)
         except TrimmedError:
             return "trimmed"
+        except ErasedEventError:
+            return "erased"
 
     for step in range(80):
         (action,) = chance.choices(["append", "erase", "trim", "delete", "version"], [20, 2, 1, 2, 2])
@@ -124,13 +126,13 @@ def test_fold_equals_a_full_replay(store, command, stream, stored, small_pages, 
         else:
             command("ETRIM", stream, *(["ALL"] if action == "delete" else ["KEEP", chance.randint(0, 5)]))
         snapshots = Snapshots(name="log", every=chance.randint(1, 4), version=version)
-        for allow in (False, True):
+        for allow_trimmed, allow_erased in ((False, False), (False, True), (True, True)):
             evolve = Recorder()
-            options = {"stream": stream, "allow_trimmed": allow}
+            options = {"stream": stream, "allow_trimmed": allow_trimmed, "allow_erased": allow_erased}
             expected = outcome(lambda tx, o=options: replay(tx.read(**o)))
             fold = {"initial": Log, "evolve": evolve, "snapshots": snapshots, **options}
             assert outcome(lambda tx, o=fold: tx.fold(**o)) == expected
-            shortcuts += expected != "trimmed" and len(evolve.versions) < len(expected.entries)
+            shortcuts += isinstance(expected, Log) and len(evolve.versions) < len(expected.entries)
     assert shortcuts > 10
 
 
@@ -194,7 +196,7 @@ def test_erasure_during_a_fold_leaves_no_snapshot(store, stream, stored, small_p
 
     for count in (2, 5):  # with one page and with several
         store.append(stream, *[EVENT] * count)
-        store.fold(stream, Log, Recorder(erase), snapshots=Snapshots(name="log", every=2))
+        store.fold(stream, Log, Recorder(erase), snapshots=Snapshots(name="log", every=2), allow_erased=True)
         assert stored() == []
 
 
@@ -256,7 +258,7 @@ def test_canceled_fold_still_erases_its_snapshot(url, store, command, stream, st
 def store_snapshot_after_erasure(store, command, stream, key):
     """Leaves a snapshot of erased events, as a fold does that an erasure overtakes."""
     store.append(stream, *[EVENT] * 3)
-    applied(store, stream)
+    applied(store, stream, allow_erased=True)
     fields = ("FIELDS", 2, "payload", "metadata")
     ((payload, metadata),) = command("ESCAN", stream + "~", "-", "+", "PARTITION_KEY", key, *fields)[b"events"]
     command("EERASE", stream, 0, 2)
@@ -266,8 +268,22 @@ def store_snapshot_after_erasure(store, command, stream, key):
 def test_snapshot_that_has_survived_an_erasure_is_ignored_and_erased(store, command, stream, key, stored):
     store_snapshot_after_erasure(store, command, stream, key)
     assert any(stored())
-    assert applied(store, stream) == [0, 1, 2]
+    assert applied(store, stream, allow_erased=True) == [0, 1, 2]
     assert stored() == [None, None]
+
+
+def test_snapshot_of_an_earlier_release_hides_no_erased_event(store, command, stream):
+    store.append(stream, *[EVENT] * 4)
+    command("EERASE", stream, 0, 0)
+    applied(store, stream, allow_erased=True)
+    key = ("PARTITION_KEY", command("ESCAN", stream, "-", "+", "CONSISTENT")[b"partition_key"])
+    ((payload, metadata),) = command("ESCAN", stream + "~", "-", "+", *key, "FIELDS", 2, "payload", "metadata")[
+        b"events"
+    ]
+    unmarked = {name: value for name, value in json.loads(metadata).items() if name != "allow_erased"}
+    command("EAPPEND", stream + "~", "Snapshot", "PAYLOAD", payload, "METADATA", json.dumps(unmarked), *key)
+    with pytest.raises(ErasedEventError, match="version 0"):
+        applied(store, stream)
 
 
 def test_foreign_and_unreadable_snapshots_are_ignored(store, command, stream, key, caplog):
@@ -300,7 +316,13 @@ def test_snapshot_has_the_shared_metadata_and_no_older_form_is_used(store, comma
     assert applied(store, stream) == [0, 1, 2]
     ((metadata,),) = command("ESCAN", stream + "~", 1, 1, "PARTITION_KEY", key, "FIELDS", 1, "metadata")[b"events"]
     initial = hashlib.sha256(b'{"entries":[]}').hexdigest()
-    assert json.loads(metadata) == {"fold": "python/log", "fold_version": 1, "fold_initial": initial, **position}
+    assert json.loads(metadata) == {
+        "fold": "python/log",
+        "fold_version": 1,
+        "fold_initial": initial,
+        "allow_erased": False,
+        **position,
+    }
 
 
 def test_concurrent_folds_store_one_snapshot(store, stream, stored, caplog):
@@ -340,7 +362,7 @@ def test_missing_permission_fails_no_decision(restricted, stream, stored, caplog
 def test_user_who_cannot_erase_a_surviving_snapshot_is_warned(store, restricted, command, stream, key, stored, caplog):
     store_snapshot_after_erasure(store, command, stream, key)
     with restricted("+@read", "+@write", "+@connection", f"~{stream}*") as user:
-        assert applied(user, stream) == [0, 1, 2]
+        assert applied(user, stream, allow_erased=True) == [0, 1, 2]
     assert "may hold erased data" in caplog.text
     store.erase(stream)
     assert stored() == [None, None]

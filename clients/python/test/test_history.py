@@ -92,18 +92,21 @@ def test_only_erased_events_of_the_filter_are_a_gap(store, stream, catch_up, ope
     catch_up(db, insert)
     store.append(stream + "erased", BOOKED)
     store.erase(stream + "erased")
-    with pytest.raises(ExpiredError, match="erased event Booked, version 0 .* pass on_deletion"):
+    with pytest.raises(ExpiredError, match="event Booked, version 0 .* was erased .* pass on_deletion"):
         catch_up(db, insert)
     catch_up(db, insert, filter=booked(stream, 1), **acceptance)
     assert bookings(open_db) == [0, 1]
 
 
 @only_sqlite
-def test_reset_accepts_erasures_but_no_trims_for_a_read_model_with_on_deletion(store, command, stream, catch_up, db):
+def test_reset_with_on_deletion_stops_only_at_a_partial_trim(store, command, stream, catch_up, db):
     catch_up(db, insert, on_deletion=ignore)
     store.erase(stream)
     store.reset("bookings", db, clear)
     command("ETRIM", stream, "ALL")
+    store.reset("bookings", db, clear)
+    store.append(stream, BOOKED, BOOKED)
+    command("ETRIM", stream, "KEEP", 1)
     with pytest.raises(ExpiredError):
         store.reset("bookings", db, pytest.fail)
 

@@ -91,7 +91,7 @@ def test_erased_contents_are_not_reused_after_a_conflict(store, stream):
     store.append(stream, NewEvent("Registered", "ada"))
 
     def decision(tx):
-        contents = [event.data for event in tx.read(stream)]
+        contents = [event.data for event in tx.read(stream, allow_erased=True)]
         if contents == ["ada"]:
             store.erase(stream)
             store.append(stream, EVENT)

@@ -106,7 +106,7 @@ def deposit_in_a_trace() -> None:
 
 
 async def open_account(tx: AsyncTransaction, account: str) -> None:
-    if not await tx.read(account, last=1):
+    if not await tx.read(account, last=1, allow_erased=True):
         tx.append(account, NewEvent("Booked", 0))
 
 

@@ -1,11 +1,10 @@
-"""Polls the feed, and fails at the gaps that the consumer does not accept."""
+"""Polls the feed without a group."""
 
 import math
 from collections.abc import Callable
-from datetime import datetime
 
 from .._concurrency.deadline import Deadline
-from .._errors import ExpiredError, RetryTimeoutError
+from .._errors import RetryTimeoutError, SierraError
 from .._event_kinds import is_application_stream
 from .._feed import (
     PAGE_FIELDS,
@@ -18,12 +17,10 @@ from .._feed import (
     filter_arguments,
     start_arguments,
 )
-from .._protocol import Argument, Reply, as_map
+from .._protocol import Argument, Command, Reply, as_map
 from .._routing.call import BLOCK_MILLIS, Call
 from .._routing.pool import Pool
-from .expiry import ExpiryDetector
-
-type NeedsEvent = Callable[[str, str], bool]  # takes a stream and the name of an event
+from .gaps import GapPolicy, is_unknown_option
 
 _PAUSE_SECONDS = 0.05
 
@@ -36,27 +33,21 @@ class Follower:
         pool: Pool,
         filter: Filter,
         is_stopped: Callable[[], bool],
+        gaps: GapPolicy,
         *,
-        allow_expired: bool,
         name: str | None = None,
         start: Start = "start",
-        read_model: str | None = None,
-        needs_erased: NeedsEvent | None = None,
+        is_dry_run: bool = False,
     ) -> None:
-        """`name` is for the server's metrics, and `read_model` for messages. `needs_erased` selects further gaps."""
+        """`name` is for the server's metrics. A dry run only checks for gaps, and receives no events."""
         self._pool = pool
         self._until_stopped = Deadline(math.inf, is_stopped)
-        self._allow_expired = allow_expired
-        self._needs_erased = None if allow_expired else needs_erased
-        self._consumer = "the consumer" if read_model is None else f"the read model {read_model!r}"
-        self._start_time = start if isinstance(start, datetime) else None
-        self._expiry = ExpiryDetector(self._consumer, as_sequence(filter.prefixes))
+        self._gaps = gaps
+        self._dry_run: Command = ("DRYRUN",) if is_dry_run else ()
+        self._names = as_sequence(filter.names)
         self._options = [*start_arguments(start), *filter_arguments(filter)]
         if name is not None:
             self._options += ["NAME", name]
-
-    def on_rewind(self) -> None:
-        self._expiry.forget()
 
     async def poll(self, token: str) -> Page | None:
         """Returns the next page, or None after a stop."""
@@ -79,20 +70,28 @@ class Follower:
 
     async def _fetch(self, token: str, deadline: Deadline, *options: Argument) -> Page:
         call = Call(self._pool, deadline, is_consumer=True)
-        fields = PAGE_FIELDS_WITH_ERASED if self._needs_erased else PAGE_FIELDS
-        (reply,) = await call.send([("EFEED", "AFTER", token, *self._options, *options, *fields)])
-        page = decode_page(reply)
-        if page.expired and not self._allow_expired:
-            await self._expiry.check(call, token, page, since=None if token else self._start_time)
-        if self._needs_erased:
-            self._require_not_erased(reply, page, self._needs_erased)
-        return page
+        poll = ("EFEED", "AFTER", token, *self._options, *options)
+        try:
+            return decode_page(await self._send(call, poll))
+        except SierraError as error:
+            if explained := self._gaps.explain(error):
+                raise explained from None
+            raise
 
-    def _require_not_erased(self, reply: Reply, page: Page, needs: NeedsEvent) -> None:
-        for event, row in zip(page.events, as_map(reply)[b"events"], strict=True):
-            if row[-1] is not None and is_application_stream(event.stream) and needs(event.stream, row[-1].decode()):
-                raise ExpiredError(
-                    f"EXPIRED {self._consumer} needs the erased event {row[-1].decode()}, version {event.version} of "
-                    f"{event.stream!r}: pass on_deletion to project and raise the filter's version, "
-                    "or pass allow_expired=True"
-                )
+    async def _send(self, call: Call, poll: Command) -> Reply:
+        """Repeats the poll with plain COMPLETE if a node of 0.11.0 rejects the newer options."""
+        try:
+            (reply,) = await call.send([(*poll, "SINCE", "FIRST", *self._gaps.arguments, *self._dry_run, *PAGE_FIELDS)])
+        except SierraError as error:
+            if not is_unknown_option(error) or self._dry_run or self._gaps.accepted:
+                raise
+            (reply,) = await call.send([(*poll, *self._gaps.complete, *PAGE_FIELDS_WITH_ERASED)])
+            if self._gaps.needs_erased and self._has_erased_event(reply):
+                raise SierraError("EXPIRED an event was erased") from None
+        return reply
+
+    def _has_erased_event(self, reply: Reply) -> bool:
+        return any(
+            former_name and former_name.decode() in self._names and is_application_stream(stream.decode())
+            for stream, *_, former_name in as_map(reply)[b"events"]
+        )

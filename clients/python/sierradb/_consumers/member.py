@@ -8,14 +8,14 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from .._concurrency.deadline import Deadline, require_seconds
-from .._errors import ExpiredError, RetryTimeoutError, SierraError
+from .._errors import RetryTimeoutError, SierraError
 from .._events import Event
 from .._feed import PAGE_FIELDS_WITH_ERASED, Filter, Page, Start, decode_page, filter_arguments, start_arguments
 from .._protocol import Argument, Command, Reply, as_map
 from .._routing.call import BLOCK_MILLIS, Call, log
 from .._routing.pool import Pool
 from .._streams.snapshots import unmask_snapshot
-from .expiry import EXCLUDE_OR_ALLOW
+from .gaps import AllowExpired, GapPolicy
 from .group import Group, is_superseded
 from .schedule import Schedule
 
@@ -38,7 +38,7 @@ class WorkOptions:
     timeout: float | None
     concurrency: int
     grace: float
-    allow_expired: bool
+    allow_expired: AllowExpired
 
     def __post_init__(self) -> None:
         require_seconds("grace", self.grace)
@@ -71,6 +71,7 @@ class Member:
         self._is_polling = False
         self._is_superseded = False
         self._selection = (*start_arguments(options.start), *filter_arguments(options.filter))
+        self._gaps = GapPolicy(f"the group {group!r}", options.allow_expired)
         self._unchecked_limit = options.max_deliveries
         self._delivery_limit: Command = ("MAXDELIVERIES", options.max_deliveries) if options.max_deliveries else ()
         self.schedule = Schedule(options.concurrency, options.timeout)
@@ -166,15 +167,11 @@ class Member:
             self._is_polling = False
 
     async def _next_page(self, deadline: Deadline, *arguments: Argument) -> Page:
-        complete = () if self.options.allow_expired else ("COMPLETE",)
         try:
-            return _decode_page(await self._settle(deadline, *arguments, *complete))
+            return _decode_page(await self._settle(deadline, *arguments, *self._gaps.arguments))
         except SierraError as error:
-            if error.code == "EXPIRED":
-                reason = str(error).removeprefix("EXPIRED ").partition("; to skip them")[0]
-                raise ExpiredError(
-                    f"EXPIRED the group {self.group!r} would skip expired events ({reason}): {EXCLUDE_OR_ALLOW}"
-                ) from None
+            if explained := self._gaps.explain(error):
+                raise explained from None
             raise
 
     async def _settle(self, deadline: Deadline, *arguments: Argument) -> Reply:

@@ -11,13 +11,18 @@ _MALFORMED = "INVALIDARG the token is malformed, or needs a newer client"
 
 
 def position_of(token: str) -> str:
-    """Returns the token without its filter version, which is empty before the first event."""
-    return token.partition(".")[0]
+    """Returns the token without its filter version and start, which is empty before the first event."""
+    return token.partition("@")[0].partition(".")[0]
+
+
+def start_suffix_of(token: str) -> str:
+    """Returns the consumer's start as `@<milliseconds>`, or nothing once the consumer has caught up."""
+    return "".join(token.partition("@")[1:])
 
 
 def version_of(token: str) -> int:
     try:
-        return int(token.partition(".")[2] or 0)
+        return int(token.partition("@")[0].partition(".")[2] or 0)
     except ValueError as error:
         raise SierraError(_MALFORMED) from error
 

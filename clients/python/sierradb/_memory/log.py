@@ -9,6 +9,7 @@ from uuid import UUID, uuid4
 
 from redis import ResponseError
 
+from .._decision import RECEIPT
 from .._events import EPOCH, ERASED
 
 _PARTITIONS = 32
@@ -102,10 +103,14 @@ class MemoryLog:
         return records
 
     def erase(self, stream: Stream) -> int:
-        """Erases a stream's events, snapshots and deadline, and returns the number of events."""
+        """Erases a stream's events, snapshots, receipts and deadline, and returns the number of events."""
         self._deadlines.pop(stream, None)
         for record in (*self.events(stream), *self.events(Stream(stream.key, stream.id + "~"))):
             record.erase()
+        for event_id in {each for record in self.events(stream) for each in record.transaction}:
+            sibling = self._records.get((stream.partition, Append, event_id))
+            if sibling and sibling.name == RECEIPT:
+                sibling.erase()
         return len(self.events(stream))
 
     def move_clock_to(self, time: datetime) -> None:

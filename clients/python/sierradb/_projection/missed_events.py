@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 from .._concurrency.deadline import Deadline
 from .._consumers.follower import Follower
+from .._consumers.gaps import GapPolicy
 from .._consumers.token import is_before, next_sequences
 from .._errors import MissedEventsError
 from .._event_kinds import is_application_event
@@ -17,27 +18,13 @@ class MissedEventSearch:
     """Continues where it has stopped, so that little remains to be searched under the checkpoint's lock."""
 
     def __init__(
-        self,
-        pool: Pool,
-        name: str,
-        old: Selection,
-        new: Selection,
-        is_stopped: Callable[[], bool],
-        *,
-        allow_expired: bool,
-        allow_erased: bool,
+        self, pool: Pool, name: str, old: Selection, new: Selection, is_stopped: Callable[[], bool], gaps: GapPolicy
     ) -> None:
         self.old = old
         self._new = new
         self._name = name
         self._first_added: dict[int, Event] = {}  # by partition, also beyond the checkpoint, which advances
-        self._tokens: dict[Follower, str] = {}
-        needs_erased = None if allow_erased else self._is_added
-        for filter in _filters_of_additions(old, new):
-            follower = Follower(
-                pool, filter, is_stopped, allow_expired=allow_expired, read_model=name, needs_erased=needs_erased
-            )
-            self._tokens[follower] = ""
+        self._tokens = {Follower(pool, filter, is_stopped, gaps): "" for filter in _filters_of_additions(old, new)}
 
     async def require_none_before(self, checkpoint: str, deadline: Deadline) -> None:
         """Raises MissedEventsError, or RetryTimeoutError if the search is unfinished."""

@@ -2,15 +2,15 @@
 
 import math
 from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import ExitStack, asynccontextmanager, suppress
+from contextlib import ExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
 
 from .._concurrency.deadline import Deadline
-from .._consumers.expiry import may_read_tombstones
 from .._consumers.follower import Follower
-from .._consumers.token import is_before, position_of, version_of
+from .._consumers.gaps import AllowExpired, GapPolicy, scope_of
+from .._consumers.token import position_of, start_suffix_of, version_of
 from .._errors import DivergedError, ProjectionError, RetryTimeoutError, SierraError, SupersededError
-from .._event_kinds import DELETIONS
+from .._event_kinds import DELETIONS, TOMBSTONES
 from .._events import ERASED
 from .._feed import Filter, Page
 from .._routing.call import Call, log
@@ -42,7 +42,7 @@ class ProjectOptions:
     filter: Filter
     tables: Sequence[str]
     on_deletion: ProjectionHandler | None
-    allow_expired: bool
+    allow_expired: AllowExpired
     until_caught_up: bool
 
     def feed_filter(self, selection: Selection) -> Filter:
@@ -80,15 +80,9 @@ class Projection:
         self._last_token: str | None = None  # the last token that this instance has read or committed
         self._database = Database.of(db, pool, is_stopped, runs_handlers=True)
         self._watch = HandlerWatch(pool, self._database, is_stopped)
-        self._follower = Follower(
-            pool,
-            options.feed_filter(self._selection),
-            is_stopped,
-            allow_expired=options.allow_expired,
-            name=name,
-            read_model=name,
-            needs_erased=None if options.on_deletion else self._selection.matches,
-        )
+        scope = scope_of(has_on_deletion=options.on_deletion is not None)
+        self._gaps = GapPolicy(f"the read model {name!r}", options.allow_expired, scope)
+        self._follower = Follower(pool, options.feed_filter(self._selection), is_stopped, self._gaps, name=name)
 
     async def run(self) -> None:
         async with self._pool.running_handlers(grace=0):
@@ -106,12 +100,18 @@ class Projection:
         """Without prefixes, the feed silently omits the tombstones for a user who may not read them."""
         if self._options.on_deletion is None or self._selection.prefixes:
             return
-        with suppress(RetryTimeoutError):  # the instance has stopped
-            if not await may_read_tombstones(Call(self._pool, self._until_stopped, is_consumer=True)):
+        try:
+            await Call(self._pool, self._until_stopped, is_consumer=True).send([("ESCAN", TOMBSTONES, 0, 0)])
+        except RetryTimeoutError:  # the instance has stopped
+            return
+        except SierraError as error:
+            if error.code != "NOPERM":
+                raise
+            if TOMBSTONES in str(error):  # the user may lack only the command
                 raise ProjectionError(
                     f"PROJECTION the read model {self._name!r} cannot receive deletions: "
                     "let the user read the stream $erased, or select streams by prefix"
-                )
+                ) from None
 
     async def _advance_until_superseded(self) -> int | None:
         """Returns the higher version that has superseded this instance, if any."""
@@ -213,13 +213,7 @@ class Projection:
             return
         if self._search is None or self._search.old != stored.definition.selection:
             self._search = MissedEventSearch(
-                self._pool,
-                self._name,
-                stored.definition.selection,
-                self._selection,
-                self._is_stopped,
-                allow_expired=self._options.allow_expired,
-                allow_erased=self._options.on_deletion is not None,
+                self._pool, self._name, stored.definition.selection, self._selection, self._is_stopped, self._gaps
             )
         await self._search.require_none_before(stored.token, deadline)
 
@@ -230,8 +224,8 @@ class Projection:
     async def _poll(self, stored: Stored, limit: Deadline | None = None) -> Page | None:
         """Waits for events only without a limit."""
         require_complete(self._name, stored.token)
-        self._notice_rewind(stored.token)
-        token = stored.token if position_of(stored.token) else ""
+        self._log_rewind(stored.token)
+        token = stored.token if position_of(stored.token) else start_suffix_of(stored.token)
         try:
             return await (self._follower.poll_without_blocking(token, limit) if limit else self._follower.poll(token))
         except DivergedError as error:
@@ -246,20 +240,16 @@ class Projection:
                 f"raise the filter's version to {self._version + 1}"
             ) from error
 
-    def _notice_rewind(self, token: str) -> None:
+    def _log_rewind(self, token: str) -> None:
         last, self._last_token = self._last_token, token
-        if token == last:
+        if position_of(token):
             return
-        if not position_of(token):
-            if last is None:
-                log.info("the read model %r starts from the first event", self._name)
-            elif position_of(last):
-                log.warning(
-                    "the read model %r starts from the first event, after a reset or the loss of its checkpoint",
-                    self._name,
-                )
-        if last and is_before(token, last):
-            self._follower.on_rewind()
+        if last is None:
+            log.info("the read model %r starts from the first event", self._name)
+        elif position_of(last):
+            log.warning(
+                "the read model %r starts from the first event, after a reset or the loss of its checkpoint", self._name
+            )
 
     @asynccontextmanager
     async def _page_session(self) -> AsyncIterator[tuple[Dialect, ExitStack]]:

@@ -7,6 +7,7 @@ from time import monotonic
 
 from .._concurrency.blocking import refuse_generator
 from .._concurrency.deadline import Deadline
+from .._consumers.gaps import AllowExpired
 from .._consumers.token import start_token, version_of
 from .._errors import ProjectionError, RetryTimeoutError, SupersededError
 from .._feed import Filter
@@ -31,7 +32,7 @@ class ResetOptions:
     clear: Callable[[Db], object]
     tables: Sequence[str] | None
     filter: Filter | None
-    allow_expired: bool
+    allow_expired: AllowExpired
 
 
 class Reset:
@@ -50,6 +51,7 @@ class Reset:
         self._watch = HandlerWatch(pool, self._database, lambda: False)
         self._checkpoint: Checkpoint | None = None
         self._checked: Needs | None = None
+        self._start_suffix = ""
         self._may_have_committed = False
 
     async def run(self) -> None:
@@ -92,9 +94,10 @@ class Reset:
 
     async def _require_history(self, needs: Needs) -> None:
         """The time of the check does not count against the timeout."""
-        if needs != self._checked and not self._options.allow_expired:
+        if needs != self._checked:
             began_at = monotonic()
-            await require_history(self._pool, self._name, needs, self._timeout)
+            allowed = self._options.allow_expired
+            self._start_suffix = await require_history(self._pool, self._name, needs, allowed, self._timeout)
             self._deadline.extend(monotonic() - began_at)
         self._checked = needs
 
@@ -105,7 +108,8 @@ class Reset:
             async with checkpoint.locked(dialect, self._lock_wait(), initial_version=initial_version) as stored:
                 if stored is None or self._needs_of(stored) != self._checked:
                     raise Contention("the read model's definition keeps changing")
-                await checkpoint.replace(dialect, stored.token, start_token(self._version_after(stored)))
+                rewound = start_token(self._version_after(stored)) + self._start_suffix
+                await checkpoint.replace(dialect, stored.token, rewound)
                 is_clearing = True
                 async with dialect.running_handlers(then=partial(self._define, dialect, checkpoint, tables, stored)):
                     await self._run_clear(dialect)

@@ -26,7 +26,13 @@ class Fold[T]:
     """One call of `fold`. With or without snapshots, the result is that of a full replay."""
 
     def __init__(
-        self, stream: str, initial: Initial[T], evolve: Evolve[T], snapshots: Snapshots | None, allow_trimmed: bool
+        self,
+        stream: str,
+        initial: Initial[T],
+        evolve: Evolve[T],
+        snapshots: Snapshots | None,
+        allow_trimmed: bool,
+        allow_erased: bool,
     ) -> None:
         if not callable(evolve):
             raise TypeError(f"evolve must be a function of a state and an event, not {type(evolve).__name__}")
@@ -42,6 +48,7 @@ class Fold[T]:
         self._snapshots = snapshots
         self._format = StateFormat(self._state, evolve) if snapshots else None
         self._allow_trimmed = allow_trimmed
+        self._allow_erased = bool(allow_erased)
         self._applied = 0
         self._is_complete = True
 
@@ -90,7 +97,7 @@ class Fold[T]:
 
     async def _resume(self, call: Call, cache: SnapshotCache, version: int) -> HistoryPage | None:
         """Adopts the state of a valid snapshot, and returns the page that begins with the snapshot's last event."""
-        snapshot = await cache.find(self._state)
+        snapshot = await cache.find(self._state, allow_erased=self._allow_erased)
         if snapshot is None:
             return None
         page = await self._load(call, snapshot.last_version - 1, version)
@@ -122,6 +129,8 @@ class Fold[T]:
             if not self._allow_trimmed:
                 raise TrimmedError(f"TRIMMED {self.stream} lacks events: pass allow_trimmed=True to fold without them")
             self._is_complete = False
+        if not self._allow_erased:
+            page.require_no_erased_event()
         events = page.events
         if events and events[0] is self.newest:
             events = events[1:]  # the snapshot includes this event

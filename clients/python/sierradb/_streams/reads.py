@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from .._errors import TrimmedError
-from .._events import ROW_FIELDS, Event, decode
+from .._errors import ErasedEventError, TrimmedError
+from .._events import ERASED, ROW_FIELDS, Event, decode
 from .._protocol import EMPTY, Command, Reply, as_map, as_version
 from .._routing.call import Call
 
@@ -96,6 +96,14 @@ class History:
         """Whether events of the range have expired. Without `after`, the range begins after the last deletion."""
         start = self._start() if self.range.after == EMPTY else self.range.start(self.version)
         return len(self.events) <= self.version - start
+
+    def require_no_erased_event(self) -> None:
+        for event in self.events:
+            if event.name == ERASED:
+                raise ErasedEventError(
+                    f"ERASEDEVENT version {event.version} of {self.stream} was erased: "
+                    f"pass allow_erased=True to receive it as {ERASED}"
+                )
 
     def request(self) -> Command:
         """Returns the command for the next page."""

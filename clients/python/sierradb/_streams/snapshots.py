@@ -98,7 +98,7 @@ class SnapshotCache:
         self._has_searched = False
         self._last_version = EMPTY
 
-    async def find(self, initial: object) -> Snapshot | None:
+    async def find(self, initial: object, *, allow_erased: bool) -> Snapshot | None:
         """Returns the newest readable snapshot of this fold. The caller must check the snapshot's last event."""
         snapshot = None
         with self._attempting(_CANNOT_USE) as call:
@@ -106,6 +106,7 @@ class SnapshotCache:
                 "fold": f"python/{self.options.name}",
                 "fold_version": self.options.version,
                 "fold_initial": hashlib.sha256(to_json(initial)).hexdigest(),
+                "allow_erased": allow_erased,
             }
             snapshot = await self._search(call)
             self._has_searched = True

@@ -38,6 +38,11 @@ class Rules(unittest.TestCase):
         self.assertEqual(decide(enroll, "ada", "f"), "the student has five courses")
         self.assertEqual(decide(enroll, "bob", "a"), "the course is full")
 
+        for stream in ("student-ada", "email-x", "seat-a/ada"):
+            saga.store.erase(stream + ":{school}")
+        self.assertEqual(decide(enroll, "bob", "a"), "the course is full")
+        self.assertEqual(decide(register, "eve", "x"), "the address is taken")
+
     def test_saga_that_crashes_after_each_step(self) -> None:
         decide(saga.claim, "email-1", "user-1", NOW)
         decide(saga.claim, "email-2", "user-2", NOW)
@@ -55,6 +60,9 @@ class Rules(unittest.TestCase):
         self.assertFalse(saga.finish("email-1", "user-1", "UserRegistered"))
         self.assertTrue(saga.sign_up("email-2", "user-2"))
         self.assertFalse(saga.sign_up("email-1", "user-4"))
+        self.assertFalse(saga.sign_up("email-2", "user-4"))
+
+        saga.store.erase("email-2")
         self.assertFalse(saga.sign_up("email-2", "user-4"))
 
 
