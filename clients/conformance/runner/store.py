@@ -17,7 +17,7 @@ class Store:
 
     def __init__(self, url: str) -> None:
         with Redis.from_url(url, protocol=3) as default:
-            default.execute_command("ACL SETUSER runner on >runner ~* +@all")  # type: ignore[no-untyped-call]
+            default.execute_command("ACL SETUSER runner on >runner ~* +@all")
         self._redis = Redis.from_url(url, protocol=3, username="runner", password="runner")
 
     @contextmanager

@@ -470,7 +470,7 @@ def test_mistakes(server):
 def test_trim_past_the_version_of_the_lookup_leaves_the_remaining_events(store, command, stream, monkeypatch):
     store.append(stream, EVENT, EVENT, EVENT)
 
-    async def overtake(*_):
+    async def overtake(*_, **__):
         command("EAPPEND", stream, "Added", "2")
         command("ETRIM", stream, "KEEP", 1)
 

@@ -169,7 +169,7 @@ class Operations:
 
 def delete_stream(stream: str) -> None:
     with Redis.from_url(sys.argv[1]) as redis:
-        redis.execute_command("ETRIM", stream, "ALL")  # type: ignore[no-untyped-call]
+        redis.execute_command("ETRIM", stream, "ALL")
 
 
 def new_event(fields: Fields) -> NewEvent:

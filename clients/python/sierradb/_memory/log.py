@@ -109,7 +109,7 @@ class MemoryLog:
             record.erase()
         for event_id in {each for record in self.events(stream) for each in record.transaction}:
             sibling = self._records.get((stream.partition, Append, event_id))
-            if sibling and sibling.name == RECEIPT:
+            if sibling and sibling.name == RECEIPT and b'"fingerprint"' in sibling.write.payload:
                 sibling.erase()
         return len(self.events(stream))
 
