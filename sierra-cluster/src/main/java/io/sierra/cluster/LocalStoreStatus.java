@@ -136,6 +136,13 @@ record LocalStoreStatus(
     }
 
     @Override
+    public boolean hasRoomForBulkDeletion(int partitionId) {
+        return store.buckets().get(store.partitioning().bucketOf(partitionId)).state()
+                        instanceof Bucket.Open(BucketStore open)
+                && open.hasRoomForBulkDeletion();
+    }
+
+    @Override
     public SegmentAges segmentAges() {
         return ages;
     }

@@ -65,6 +65,9 @@ public interface StoreStatus {
     /** Returns true if so many tombstones await compaction that retention should pause. */
     boolean hasTooManyTombstones(int partitionId);
 
+    /** Returns true if so few tombstones await compaction that a bulk deletion may continue. */
+    boolean hasRoomForBulkDeletion(int partitionId);
+
     /** Returns the tracker of local segment ages and clock jumps; null if there is none. */
     @Nullable SegmentAges segmentAges();
 

@@ -38,7 +38,7 @@ public final class ClockJumpWarning {
                         ? "its clock went back by %d hours".formatted(hours)
                         : "its clock jumped by %d hours, or it was stopped for that long"
                                 .formatted(hours);
-        return ("DAYS policies are paused on %s: %s. Check its clock, then send"
+        return ("IDLE and DAYS policies are paused on %s: %s. Check its clock, then send"
                         + " ERETAIN CLOCK <today's date in UTC> to %s")
                 .formatted(node, cause, node);
     }

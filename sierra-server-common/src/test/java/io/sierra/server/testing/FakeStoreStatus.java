@@ -107,6 +107,11 @@ public final class FakeStoreStatus implements StoreStatus {
     }
 
     @Override
+    public boolean hasRoomForBulkDeletion(int partitionId) {
+        return true;
+    }
+
+    @Override
     public @Nullable SegmentAges segmentAges() {
         return null;
     }

@@ -74,7 +74,7 @@ final class StoreMetrics {
         SegmentAges ages = node.storeStatus().segmentAges();
         out.gauge(
                 "retention_clock_in_doubt",
-                "1 while DAYS retention policies are paused until an operator confirms the clock,"
+                "1 while DAYS and IDLE policies are paused until an operator confirms the clock,"
                         + " otherwise 0.",
                 ages == null || ages.clockJumpDetector().jumpMillis() == 0 ? 0 : 1);
     }

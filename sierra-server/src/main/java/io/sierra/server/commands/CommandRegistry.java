@@ -93,8 +93,7 @@ public final class CommandRegistry implements RequestHandler.Factory {
                         options.groups().maxDeliveries(),
                         stateBudget,
                         groups.clock());
-        this.retention =
-                new RetentionManager(groups.node(), streamGroups, retentionOptions, groups.clock());
+        this.retention = new RetentionManager(groups, streamGroups, retentionOptions);
         for (CommandSpec spec : table.all()) {
             CommandEntry entry = CommandEntry.of(entries.size(), spec);
             entries.add(entry);

@@ -55,10 +55,10 @@ import org.agrona.collections.IntHashSet;
  */
 final class AgeRetentionTask {
     /** Interval between a policy's tombstones: just under a day, because checks run late. */
-    private static final long INTERVAL_MILLIS = Duration.ofHours(24).minusMinutes(5).toMillis();
+    static final long INTERVAL_MILLIS = Duration.ofHours(24).minusMinutes(5).toMillis();
 
     /** Interval between checks while no segment is old enough. */
-    private static final long CHECK_MILLIS = TimeUnit.MINUTES.toMillis(1);
+    static final long CHECK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
     /** Events to read between two pauses. */
     private static final int STEP_EVENTS = 20_000;
@@ -116,7 +116,6 @@ final class AgeRetentionTask {
                 .keySet()
                 .removeIf(task -> !byDays.contains(task.rule) || !node.isLeader(task.partitionId));
         if (byDays.isEmpty()) {
-            ages.clockJumpDetector().pause();
             return false;
         }
         long now = ages.checkClockAndRollSegments();

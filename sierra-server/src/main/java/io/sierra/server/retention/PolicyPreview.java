@@ -9,8 +9,8 @@ import java.util.OptionalLong;
  *
  * @param matched the number of streams to which the change applies
  * @param streams the number of matched streams that would lose events
- * @param events the number of events that would be deleted; for {@code DAYS}, all events, once old
- *     enough
+ * @param events the number of events that would be deleted; for {@code DAYS} and {@code IDLE}, all
+ *     events, once old enough
  * @param oldestMillis earliest timestamp among each stream's first deleted event
  * @param newestMillis latest timestamp among each stream's last deleted event
  * @param sample the first few streams that would lose events

@@ -2,6 +2,7 @@ package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.node.Cluster;
+import io.sierra.consumers.groups.GroupManager;
 import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -66,7 +67,10 @@ public final class RetentionManager implements AutoCloseable {
     /** Enforces the {@code DAYS} policies. Null if the node has no segments. */
     private final @Nullable AgeRetentionTask timeRetention;
 
-    /** {@code DAYS} policies have their own thread, because their steps can take long. */
+    /** Enforces the {@code IDLE} policies. Null if the node has no segments. */
+    private final @Nullable IdleRetentionTask idleRetention;
+
+    /** Policies by age have their own thread, because their steps can take long. */
     private final PeriodicTask timeTask;
 
     /** True once {@link #timeTask} has read the latest policies. Confined to that thread. */
@@ -85,11 +89,11 @@ public final class RetentionManager implements AutoCloseable {
         long firstVersionToKeep() throws IOException;
     }
 
-    /** Creates a service whose passes are scheduled by {@code clock}. */
+    /** Creates a service whose passes are scheduled by the clock of {@code groups}. */
     public RetentionManager(
-            Node node, StreamGroupManager workers, RetentionOptions options, ConsumerClock clock) {
-        this.node = node;
-        this.clock = clock;
+            GroupManager groups, StreamGroupManager workers, RetentionOptions options) {
+        this.node = groups.node();
+        this.clock = groups.clock();
         this.options = options;
         this.policyStore = new PolicyStore(node);
         this.tombstoneWriter = new TombstoneWriter(node, policyStore);
@@ -132,6 +136,14 @@ public final class RetentionManager implements AutoCloseable {
                                 tombstoneWriter,
                                 new TrimPlanner(node, workers),
                                 timeTask::throttle);
+        this.idleRetention =
+                ages == null
+                        ? null
+                        : new IdleRetentionTask(
+                                node,
+                                ages,
+                                tombstoneWriter,
+                                new IdleStreamPlanner(groups, workers));
     }
 
     private static PeriodicTask newTask(
@@ -167,6 +179,12 @@ public final class RetentionManager implements AutoCloseable {
     /** Sets a retention policy, replacing any policy with the same pattern. */
     public void setPolicy(RetentionPolicy rule, @Nullable String user)
             throws IOException, RetentionException {
+        if (rule.keep() == RetentionPolicy.Keep.IDLE && !node.deliversTrims()) {
+            throw new RetentionException(
+                    new Failure.InvalidArgument(
+                            "IDLE needs SierraDB 0.12.0 on every node: finish the upgrade, and"
+                                + " start any stopped node"));
+        }
         change(SystemStreamKind.Names.RULE_SET, rules -> rules.with(rule), user);
         LOG.info(
                 "retention policy for {} set to {}{}",
@@ -296,9 +314,14 @@ public final class RetentionManager implements AutoCloseable {
                         preview.isComplete() ? "" : "at least ",
                         pluralize(preview.events(), "event"),
                         pluralize(preview.streams(), "stream"),
-                        rule.keep() == RetentionPolicy.Keep.DAYS
-                                ? " once they are " + pluralize(rule.count(), "day") + " old"
-                                : "");
+                        switch (rule.keep()) {
+                            case DAYS ->
+                                    " once they are " + pluralize(rule.count(), "day") + " old";
+                            case IDLE ->
+                                    " once their stream has been idle for "
+                                            + pluralize(rule.count(), "day");
+                            case EVENTS, FOREVER, ASKED -> "";
+                        });
     }
 
     private static String pluralize(long count, String noun) {
@@ -382,12 +405,19 @@ public final class RetentionManager implements AutoCloseable {
 
     private boolean stepDays() throws IOException, RetentionException {
         deadlineCleaner.step();
-        if (timeRetention == null || !hasFeature()) {
+        if (timeRetention == null || idleRetention == null || !hasFeature()) {
             return false;
         }
         RetentionState state = hasTimeTaskSynced ? policyStore.refresh() : policyStore.latest();
         hasTimeTaskSynced = true;
-        return timeRetention.step(state.rules());
+        PolicySet rules = state.rules();
+        if (rules.all().stream().noneMatch(rule -> rule.keep().isByAge())) {
+            Objects.requireNonNull(node.storeStatus().segmentAges()).clockJumpDetector().pause();
+        }
+        FailureCollector failures = new FailureCollector();
+        boolean hasMore = failures.attempt(() -> timeRetention.step(rules));
+        hasMore |= failures.attempt(() -> idleRetention.step(rules));
+        return hasMore || failures.throwIfAny();
     }
 
     private boolean storeCounts() throws IOException, RetentionException {

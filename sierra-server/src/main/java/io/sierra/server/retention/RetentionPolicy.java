@@ -33,13 +33,22 @@ public record RetentionPolicy(String pattern, Keep keep, long count) {
 
     public enum Keep {
         DAYS,
+        /** Delete a whole stream once its newest event is some days old. */
+        IDLE,
         EVENTS,
         FOREVER,
         /** Keep events until {@code XADD} requests a trim. */
         ASKED;
 
         public boolean hasCount() {
-            return this == DAYS || this == EVENTS;
+            return isByAge() || this == EVENTS;
+        }
+
+        /**
+         * Returns true if the count is a number of days, so that the policy depends on the clock.
+         */
+        public boolean isByAge() {
+            return this == DAYS || this == IDLE;
         }
 
         /** Returns the name used in replies and in the store. */
@@ -51,7 +60,7 @@ public record RetentionPolicy(String pattern, Keep keep, long count) {
     /** Validates the policy. The exception's message is meant for the client. */
     public RetentionPolicy {
         requireValid(pattern);
-        long most = keep == Keep.DAYS ? MAX_DAYS : MAX_EVENTS;
+        long most = keep.isByAge() ? MAX_DAYS : MAX_EVENTS;
         if (keep.hasCount() && (count < 1 || count > most)) {
             throw new IllegalArgumentException(
                     "number after %s must be 1 to %d, but got %d".formatted(keep, most, count));

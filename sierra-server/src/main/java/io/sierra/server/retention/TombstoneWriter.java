@@ -3,6 +3,8 @@ package io.sierra.server.retention;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -41,11 +43,24 @@ final class TombstoneWriter {
      *
      * @param rule the policy that requires the tombstone; null for a system stream
      * @param events the number of events that the tombstone expires
+     * @param checks the tombstone is skipped unless these conditions hold when it is appended
      */
-    record PreparedTombstone(@Nullable RetentionPolicy rule, long events, Command.Append append) {
+    record PreparedTombstone(
+            @Nullable RetentionPolicy rule,
+            long events,
+            Command.Append append,
+            List<StreamCheck> checks) {
+        PreparedTombstone(@Nullable RetentionPolicy rule, long events, Command.Append append) {
+            this(rule, events, append, List.of());
+        }
+
         static PreparedTombstone of(@Nullable RetentionPolicy rule, NewTombstone trim) {
             return new PreparedTombstone(
                     rule, trim.eventCount(), new Command.Append(trim.partitionKey(), trim.event()));
+        }
+
+        PreparedTombstone onlyIf(List<StreamCheck> conditions) {
+            return new PreparedTombstone(rule, events, append, conditions);
         }
     }
 
@@ -83,12 +98,12 @@ final class TombstoneWriter {
 
     private void append(List<PreparedTombstone> tombstones) throws RetentionException {
         List<AppendResult> results =
-                BlockingAppend.appendAll(node, tombstones.stream().map(this::marked).toList());
+                BlockingAppend.appendAll(node, tombstones.stream().map(this::commandOf).toList());
         Failure rejection = null;
         for (int i = 0; i < results.size(); i++) {
             RetentionPolicy rule = tombstones.get(i).rule();
             if (results.get(i) instanceof AppendResult.Refused(Failure failure)) {
-                rejection = failure;
+                rejection = failure instanceof Failure.WrongExpectedVersion ? rejection : failure;
             } else if (rule != null) {
                 unsavedCounts.merge(rule.pattern(), tombstones.get(i).events(), Long::sum);
             }
@@ -98,11 +113,11 @@ final class TombstoneWriter {
         }
     }
 
-    private Command.Append marked(PreparedTombstone tombstone) {
+    private Command.Write commandOf(PreparedTombstone tombstone) {
         Command.Append append = tombstone.append();
-        return tombstone.rule() == null
-                ? append
-                : new Command.Append(append.partitionKey(), node.markIfDeliverable(append.event()));
+        NewEvent event =
+                tombstone.rule() == null ? append.event() : node.markIfDeliverable(append.event());
+        return new Command.AppendMany(append.partitionKey(), List.of(event), tombstone.checks());
     }
 
     /** Waits for the batches that were checked against the policies before this call. */

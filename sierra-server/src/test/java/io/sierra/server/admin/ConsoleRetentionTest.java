@@ -101,6 +101,23 @@ final class ConsoleRetentionTest extends ConsoleBrowserFixture {
     }
 
     @Test
+    void idlePolicy_isDescribedAsDeletingWholeStreams() {
+        browser.open(server.page() + "#/retention");
+        browser.await(".empty:not([hidden])", "No retention policies");
+        browser.type(".rule [name=pattern]", STREAM);
+        choose(".rule select", "idle");
+        browser.type(".rule [name=count]", "30");
+
+        browser.click(".rule button");
+
+        browser.await(
+                "dialog .preview", "each stream as a whole once it has been idle for 30 days");
+        browser.type("dialog input", STREAM);
+        browser.click("dialog button.main");
+        browser.await("tbody", "each stream until it has been idle for 30 days");
+    }
+
+    @Test
     void clockJump_showsHowToResumeRetention() throws Exception {
         Files.writeString(directory.resolve("clock.txt"), "corrupt"); // treated as a clock jump
         client.call("ERETAIN", "t-*", "DAYS", "3");

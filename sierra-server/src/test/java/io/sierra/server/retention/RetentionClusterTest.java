@@ -7,6 +7,8 @@ import io.sierra.cluster.Node;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.testing.SystemTest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -87,6 +89,43 @@ class RetentionClusterTest {
 
             calls.ok("ERETAIN aside-* EVENTS 1");
             calls.awaitFirst("aside-1", 8);
+        }
+    }
+
+    @Test
+    void idlePolicy_isEnforcedByEachLeader_andSparesWhatAGroupNeeds(@TempDir Path directory)
+            throws Exception {
+        try (RealCluster own = new RealCluster(directory, NODES, /* replicas= */ NODES)) {
+            own.startAll();
+            await("the protocol is confirmed", () -> own.node(0).deliversTrims());
+            try (RetentionTestClient calls = new RetentionTestClient(own.connect(0))) {
+                calls.ok("ERETAIN cart-* IDLE 1");
+                calls.ok("EAPPEND cart-needed CheckedOut");
+                calls.ok("EFEED GROUP billing worker NAMES 1 CheckedOut");
+                for (int i = 0; i < STREAMS; i++) {
+                    calls.append("cart-" + i, 2);
+                }
+
+                await(
+                        "only the needed cart remains",
+                        () -> {
+                            for (int i = 0; i < NODES; i++) {
+                                own.clock(i).shift(Duration.ofHours(2));
+                                checkClock(own.node(i));
+                            }
+                            return calls.ok("ECOUNT PREFIX cart-").get("streams").number() <= 1;
+                        });
+
+                assertThat(calls.first("cart-needed")).isZero();
+            }
+        }
+    }
+
+    private static void checkClock(Node node) {
+        try {
+            var _ = RetentionTestClient.ages(node).checkClockAndRollSegments();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

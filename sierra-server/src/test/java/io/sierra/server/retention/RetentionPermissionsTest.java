@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 /** Tests what restricted users may change and see with {@code ERETAIN}. */
 @IntegrationTest
 class RetentionPermissionsTest extends AbstractSingleNodeTest {
-    private static final List<String> DELETING = List.of("DAYS 1", "EVENTS 1", "ASKED", "REMOVE");
+    private static final List<String> DELETING =
+            List.of("DAYS 1", "IDLE 1", "EVENTS 1", "ASKED", "REMOVE");
 
     private void logInWith(String permissions) {
         calls.ok("AUTH default any");

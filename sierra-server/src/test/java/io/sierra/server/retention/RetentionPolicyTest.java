@@ -162,7 +162,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
                         "t-* EVENTS -1",
                         "expected number after EVENTS",
                         "t-* WEEKS 1",
-                        "expected DAYS, EVENTS, FOREVER, ASKED or REMOVE",
+                        "expected DAYS, IDLE, EVENTS, FOREVER, ASKED or REMOVE",
                         "t-* FOREVER 1",
                         "expected end of input",
                         "CLOCK",
@@ -173,6 +173,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
                         assertThat(calls.error("ERETAIN " + words))
                                 .startsWith("INVALIDARG")
                                 .contains(error));
+        assertThat(calls.error("ERETAIN t-* IDLE 36501")).endsWith("1 to 36500, but got 36501");
         assertThat(calls.error("ERETAIN größe* REMOVE"))
                 .startsWith("NOTFOUND no retention policy has the pattern 'größe*'");
         assertThat(calls.error("EXPIRE t-1 60")).contains("ERETAIN");

@@ -18,6 +18,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.SierraServer;
 import io.sierra.server.config.ConfigGetValues;
+import io.sierra.server.retention.RetentionManager;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -157,6 +158,10 @@ public final class RealServer implements ServerUnderTest {
 
     public StreamGroupManager streamGroups() {
         return server.streamGroups();
+    }
+
+    public RetentionManager retention() {
+        return server.retention();
     }
 
     public LocalNode node() {

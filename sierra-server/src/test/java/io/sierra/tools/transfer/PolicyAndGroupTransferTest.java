@@ -62,12 +62,12 @@ class PolicyAndGroupTransferTest {
         follow(rejected);
         assertThat(commandsIn(copy())).isEmpty();
 
-        run(source, "ERETAIN * ALL REMOVE", "ERETAIN log-* REMOVE", "ERETAIN log-audit DAYS 30");
+        run(source, "ERETAIN * ALL REMOVE", "ERETAIN log-* REMOVE", "ERETAIN log-audit IDLE 30");
         rejected = target.importFrom(export());
         assertThat(rejected.exitCode()).isOne();
         assertThat(commandsIn(rejected))
                 .containsExactly(
-                        "ERETAIN log-audit DAYS 30",
+                        "ERETAIN log-audit IDLE 30",
                         "ERETAIN * ALL REMOVE",
                         "ERETAIN log-* REMOVE");
         follow(rejected);

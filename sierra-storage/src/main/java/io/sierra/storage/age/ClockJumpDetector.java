@@ -85,7 +85,7 @@ public final class ClockJumpDetector {
             shownJumpMillis = jump;
             LOG.warn(
                     "the clock jumped by {} hours to {}, or the node was down for that long."
-                            + " Retention by DAYS is paused on this node until you confirm the time"
+                            + " Retention by age is paused on this node until you confirm the time"
                             + " with `ERETAIN CLOCK <today's date>`; add CORRECTED if the clock was"
                             + " slow before the jump",
                     TimeUnit.MILLISECONDS.toHours(jump),
@@ -102,7 +102,7 @@ public final class ClockJumpDetector {
                 known = ClockStateFile.read(device, bucketCount);
             } catch (IllegalArgumentException e) {
                 LOG.warn(
-                        "{} is corrupt: {}; retention by DAYS is paused on this node until you"
+                        "{} is corrupt: {}; retention by age is paused on this node until you"
                                 + " confirm the time with `ERETAIN CLOCK <today's date>`",
                         device.describe(ClockStateFile.PATH),
                         e.getMessage());
@@ -176,7 +176,7 @@ public final class ClockJumpDetector {
         state = next;
         shownJumpMillis = 0;
         LOG.info(
-                "the clock was confirmed: {}; retention by DAYS uses this time",
+                "the clock was confirmed: {}; retention by age uses this time",
                 Instant.ofEpochMilli(now));
     }
 

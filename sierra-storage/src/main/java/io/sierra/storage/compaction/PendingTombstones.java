@@ -43,6 +43,9 @@ public final class PendingTombstones {
     /** The share of the limits for retention, which leaves space for the trims of clients. */
     private static final int RETENTION_PERCENT = 72;
 
+    /** The share for a policy that deletes streams in bulk, and would otherwise starve the rest. */
+    private static final int BULK_PERCENT = EXPIRY_PERCENT / 2;
+
     /** Approximate heap usage of a tombstone for one stream, excluding the stream id. */
     private static final int TOMBSTONE_BYTES = 600;
 
@@ -240,6 +243,11 @@ public final class PendingTombstones {
 
     boolean shouldPauseRetention() {
         return hasReached(RETENTION_PERCENT);
+    }
+
+    /** Returns true while the tombstones use less than half of the limit for expiries. */
+    public boolean hasRoomForBulkDeletion() {
+        return !hasReached(BULK_PERCENT);
     }
 
     /** Returns true if another tombstone that needs this feature stays within its limit. */

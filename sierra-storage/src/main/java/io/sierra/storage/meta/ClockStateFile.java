@@ -147,7 +147,7 @@ public record ClockStateFile(
         } catch (IllegalArgumentException e) {
             throw new IOException(
                     device.describe(PATH)
-                            + " is corrupt: retention by DAYS is paused on this node until you"
+                            + " is corrupt: retention by age is paused on this node until you"
                             + " confirm the time with `ERETAIN CLOCK <today's date>`",
                     e);
         }

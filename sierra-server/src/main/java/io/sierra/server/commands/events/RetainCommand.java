@@ -21,12 +21,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * {@code ERETAIN [<stream_id|prefix*> [ALL] DAYS <n> | EVENTS <n> | FOREVER | ASKED | REMOVE
- * [DRYRUN]]}: sets, removes, previews or lists retention policies. {@code ERETAIN CLOCK <time>
- * [CORRECTED]} confirms the time of this node.
+ * {@code ERETAIN [<stream_id|prefix*> [ALL] DAYS <n> | IDLE <n> | EVENTS <n> | FOREVER | ASKED |
+ * REMOVE [DRYRUN]]}: sets, removes, previews or lists retention policies. {@code ERETAIN CLOCK
+ * <time> [CORRECTED]} confirms the time of this node.
  */
 final class RetainCommand implements ServerCommand.NonTransactional {
-    private static final String KINDS = "DAYS, EVENTS, FOREVER, ASKED or REMOVE";
+    private static final String KINDS = "DAYS, IDLE, EVENTS, FOREVER, ASKED or REMOVE";
 
     /** Runs off the event loop and returns the continuation that writes the reply. */
     private interface BlockingOperation {
@@ -102,7 +102,7 @@ final class RetainCommand implements ServerCommand.NonTransactional {
         long millis = words.takeTime("CLOCK");
         boolean wasWrong = words.takeKeyword("CORRECTED");
         words.requireEnd();
-        // Confirming the time resumes the DAYS policies of all streams.
+        // Confirming the time resumes the DAYS and IDLE policies of all streams.
         RetentionPolicyAuthorizer.requireTrim(
                 client.permissions().userIfRestricted(), RetentionPolicy.EVERYTHING);
         return retention -> {
@@ -150,10 +150,8 @@ final class RetainCommand implements ServerCommand.NonTransactional {
         Node node = client.node();
         return retention -> {
             List<RetentionPolicyReport> reports = retention.listPolicies(visibility);
-            boolean hasDays =
-                    reports.stream()
-                            .anyMatch(report -> report.rule().keep() == RetentionPolicy.Keep.DAYS);
-            String warning = hasDays ? ClockJumpWarning.formatAll(node) : null;
+            boolean isByAge = reports.stream().anyMatch(report -> report.rule().keep().isByAge());
+            String warning = isByAge ? ClockJumpWarning.formatAll(node) : null;
             return () ->
                     RetentionPolicyReplies.writeList(
                             reports, visibility, warning, client.replyWriter());

@@ -36,8 +36,7 @@ final class RetentionPolicyReplies {
             out.writeBulkString("oldest");
             report.oldestMillis().ifPresentOrElse(out::writeInteger, out::writeNull);
             out.writeBulkString("warning");
-            out.writeBulkStringOrNull(
-                    policy.keep() == RetentionPolicy.Keep.DAYS ? clockWarning : null);
+            out.writeBulkStringOrNull(policy.keep().isByAge() ? clockWarning : null);
         }
     }
 

@@ -77,7 +77,7 @@ export function serverProblems(fields) {
             fields.get('archive_last_error') && 'Cold storage is failing.',
             fields.get('compression_last_error') && 'Compression is blocked.'),
         ...linked('#/retention', [number('retention_clock_jump_ms') !== 0
-            && 'DAYS policies are paused on this node: its clock jumped by more than a day, or it was stopped for that long. '
+            && 'IDLE and DAYS policies are paused on this node: its clock jumped by more than a day, or it was stopped for that long. '
                 + "Check its clock, then send ERETAIN CLOCK <today's date in UTC> to this node."]),
     ];
 }

@@ -8,7 +8,9 @@ import {Table} from './table.js';
 import {clock, count, counted, time} from './text.js';
 import {RARE_REFRESH_MILLIS} from './timeouts.js';
 
-const KINDS = [['days', 'for a number of days'], ['events', 'the newest events'], ['asked', 'until XADD trims'], ['forever', 'forever']];
+const KINDS = [['days', 'for a number of days'], ['idle', 'until the stream is idle'], ['events', 'the newest events'],
+    ['asked', 'until XADD trims'], ['forever', 'forever']];
+const COUNT_LABELS = new Map([['days', 'Days'], ['idle', 'Days without an event'], ['events', 'Events per stream']]);
 const EVERYTHING = '*';
 
 /** INFO counts no further. */
@@ -78,10 +80,10 @@ export class RetentionView {
     }
 
     #showKind() {
-        const hasCount = ['days', 'events'].includes(this.#kind.value);
+        const hasCount = COUNT_LABELS.has(this.#kind.value);
         this.#countField.hidden = !hasCount;
         this.#count.disabled = !hasCount;
-        this.#countField.firstChild.textContent = this.#kind.value === 'days' ? 'Days' : 'Events per stream';
+        this.#countField.firstChild.textContent = COUNT_LABELS.get(this.#kind.value) ?? '';
     }
 
     async #readPolicies() {
@@ -173,6 +175,7 @@ function previewOf({matched, streams, events, oldest, newest, sample, complete},
     if (events > 0) {
         parts.push(`It deletes ${atLeast}${counted(events, 'event')} of ${counted(streams, 'stream')}`,
             policy?.keep === 'days' ? `, each once it has been stored for ${counted(policy.count, 'day')}` : '',
+            policy?.keep === 'idle' ? `, each stream as a whole once it has been idle for ${counted(policy.count, 'day')}` : '',
             oldest === null ? '' : `, dated ${time(oldest)} to ${time(newest)}`, ': ',
             ...sample.flatMap((name, i) => [i === 0 ? '' : ', ', named(text(name))]), streams > sample.length ? ' and others.' : '.');
     } else {
@@ -186,5 +189,6 @@ function previewOf({matched, streams, events, oldest, newest, sample, complete},
 
 function keptBy({keep, count: number}) {
     return keep === 'days' ? `events for ${counted(number, 'day')}` : keep === 'events' ? `the newest ${counted(number, 'event')}`
+        : keep === 'idle' ? `each stream until it has been idle for ${counted(number, 'day')}`
         : keep === 'asked' ? 'events until XADD trims them' : 'all events';
 }
