@@ -1,6 +1,7 @@
 package io.sierra.consumers.gaps;
 
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstonePayload;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,7 +46,9 @@ final class LaterErasureFinder {
                         readTo,
                         each -> {
                             if (isLaterErasure(each)) {
-                                found.add(each.tombstone());
+                                found.add(
+                                        TombstonePayload.extendToRequestedRange(
+                                                each.tombstone(), each.payload()));
                             }
                             return found.size() <= MAX_ERASURES;
                         });

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.gaps.GapPolicy;
+import io.sierra.consumers.gaps.GapPolicy.Completeness;
 import io.sierra.consumers.gaps.RequiredEvents;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
@@ -41,6 +42,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class CompletenessGuardTest {
     private final SteppedStore fixture = new SteppedStore(1, 100);
     private final FeedReadCache session = new FeedReadCache();
+    private GapPolicy policy =
+            GapPolicy.withoutStart(Completeness.SINCE_START, GapPolicy.ALLOWS_NONE);
 
     CompletenessGuardTest() throws IOException {}
 
@@ -111,13 +114,14 @@ final class CompletenessGuardTest {
         }
         fixture.store.trimAll(StreamId.of("other-1"));
         long lost = 2;
+        long lostMillis = fixture.nowMillis;
         EventReader real = fixture.store.engine().reader();
         InvocationHandler reportsLoss =
                 (_, method, arguments) ->
                         method.getName().equals("findLoss")
                                         && (long) arguments[1] <= lost
                                         && lost < (long) arguments[2]
-                                ? new ExpiredRange(lost + 1, lost, List.of())
+                                ? new ExpiredRange(lost + 1, lost, List.of(), lostMillis)
                                 : method.invoke(real, arguments);
         EventReader reader =
                 (EventReader)
@@ -128,6 +132,23 @@ final class CompletenessGuardTest {
 
         assertThat(follow(reader, "cart-", 0)).containsExactly("1", "partition 0");
         assertThat(follow(reader, "cart-", 3)).containsExactly("3", "5");
+
+        policy = GapPolicy.withoutStart(Completeness.SINCE_START, lostMillis - 1);
+        assertThat(follow(reader, "cart-", 0)).containsExactly("1", "partition 0");
+        policy = GapPolicy.withoutStart(Completeness.SINCE_START, lostMillis);
+        assertThat(follow(reader, "cart-", 0)).containsExactly("1", "3", "5");
+
+        policy = startingAt(lostMillis, Completeness.SINCE_START);
+        assertThat(follow(reader, "cart-", 0)).containsExactly("1", "partition 0");
+        policy = startingAt(lostMillis + 1, Completeness.SINCE_START);
+        assertThat(follow(reader, "cart-", 0)).containsExactly("1", "3", "5");
+        policy = startingAt(lostMillis + 1, Completeness.STREAMS);
+        assertThat(follow(reader, "cart-", 0)).containsExactly("1", "partition 0");
+    }
+
+    private static GapPolicy startingAt(long millis, Completeness completeness) {
+        return GapPolicy.withoutStart(completeness, GapPolicy.ALLOWS_NONE)
+                .withStart(millis, /* eraseDelayMillis= */ 0);
     }
 
     private List<String> follow(String prefix, long from) throws IOException {
@@ -140,8 +161,6 @@ final class CompletenessGuardTest {
                 EventFilterFactory.of(List.of(new byte[] {'E'}), List.of(prefix.getBytes(UTF_8)));
         RequiredEvents required =
                 RequiredEvents.of(StreamPrefixes.of(prefix), List.of(), null, null);
-        GapPolicy policy =
-                GapPolicy.withoutStart(GapPolicy.Completeness.SINCE_START, GapPolicy.ALLOWS_NONE);
         FeedToken token = FeedToken.atStart(0, 1);
         token.next()[0] = from;
         List<String> result = new ArrayList<>();
@@ -174,21 +193,24 @@ final class CompletenessGuardTest {
 
     private void append(String stream, int count) {
         fixture.nowMillis++;
-        NewEvent event =
-                new NewEvent(
-                        StreamId.of(stream),
-                        new byte[] {'E'},
-                        null,
-                        ExpectedVersion.any(),
-                        NewEvent.NOW,
-                        new byte[0],
-                        new byte[0]);
+        NewEvent event = newEvent(StreamId.of(stream), "E");
         assertThat(
                         fixture.store.append(
                                 fixture.store.partitionKeyOf(event.streamId()),
                                 Collections.nCopies(count, event)))
                 .isInstanceOf(AppendResult.Appended.class);
         fixture.settle();
+    }
+
+    static NewEvent newEvent(StreamId stream, String name) {
+        return new NewEvent(
+                stream,
+                name.getBytes(UTF_8),
+                null,
+                ExpectedVersion.any(),
+                NewEvent.NOW,
+                new byte[0],
+                new byte[0]);
     }
 
     private void expire(String prefix, String except) {

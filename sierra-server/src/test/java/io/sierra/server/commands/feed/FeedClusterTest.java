@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class FeedClusterTest {
     @Test
     @SystemTest
-    void completePoll_failsOnEachNode_withOrWithoutAReplica(@TempDir Path directory)
+    void deletedEvents_areAGapOrDelivered_onEachNode_withOrWithoutAReplica(@TempDir Path directory)
             throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 5, 3)) {
             cluster.startAll();
@@ -37,6 +37,10 @@ final class FeedClusterTest {
                 for (String stream : List.of("other{a}", "order-1{a}", "cart-1{a}", "order-2{a}")) {
                     client.append(stream, "E");
                 }
+                RealCluster.awaitValue(
+                        "all nodes have confirmed their protocol",
+                        () -> client.poll("", "SINCE", "FIRST", "DRYRUN").token().contains("@"),
+                        true);
                 for (String stream : List.of("other{a}", "cart-1{a}")) {
                     RealCluster.awaitValue(
                             "the trim succeeds",
@@ -48,8 +52,7 @@ final class FeedClusterTest {
                 try (FeedClient client = new FeedClient(cluster.connect(node))) {
                     assertThat(client.drain("", "COMPLETE", "STREAMPREFIX", "order-").streams())
                             .containsExactly("order-1{a}", "order-2{a}");
-                    Object[] poll =
-                            new GroupConsumer("a").command("COMPLETE", "STREAMPREFIX", "cart-");
+                    Object[] poll = {"EFEED", "COMPLETE", "STREAMPREFIX", "cart-"};
                     RealCluster.awaitValue(
                             "the poll fails",
                             () ->
@@ -57,6 +60,26 @@ final class FeedClusterTest {
                                             .text()
                                             .startsWith("EXPIRED events of stream 'cart-1{a}'"),
                             true);
+                    assertThat(
+                                    client.drain(
+                                                    "",
+                                                    "SINCE",
+                                                    0,
+                                                    "COMPLETE",
+                                                    "STREAMPREFIX",
+                                                    "cart-")
+                                            .streams())
+                            .containsExactly("cart-1{a}");
+                    assertThat(
+                                    client.drain(
+                                                    "",
+                                                    "SINCE",
+                                                    "FIRST",
+                                                    "COMPLETE",
+                                                    "STREAMPREFIX",
+                                                    "cart-")
+                                            .streams())
+                            .isEmpty();
                 }
             }
         }
