@@ -65,7 +65,7 @@ class Deployment:
 
     def has_stored_next_version(self) -> bool:
         query = "SELECT token FROM sierradb_read_models WHERE name = 'balances'"
-        return self._postgres.query(query, self.name).endswith(".9")
+        return self._postgres.query(query, self.name).partition("@")[0].endswith(".9")
 
     def reset(self) -> None:
         self._reset_ended_at = float("inf")

@@ -49,9 +49,10 @@ def run_sql(open_db, statement):
     return [next(iter(row.values())) if isinstance(row, dict) else row[0] for row in rows]
 
 
-def stored_token(open_db):
-    (token,) = run_sql(open_db, "SELECT token FROM sierradb_read_models WHERE name = 'bookings'")
-    return token
+def stored_token(open_db, table="sierradb_read_models"):
+    """Omits the start, which is a time."""
+    (token,) = run_sql(open_db, f"SELECT token FROM {table} WHERE name = 'bookings'")
+    return token.partition("@")[0]
 
 
 def until(condition):

@@ -355,7 +355,7 @@ def test_schema_and_its_translation_separate_tenants(app, outcome, tenant, open_
         app.wait_for(app.maker(engine), outcome, tables=[f"{quoted}.bookings"])
         symbolic = app.maker(engine.execution_options(schema_translate_map={"tenant": name}))
         app.reset(symbolic, lambda session: None, tables=["tenant.bookings"])
-        assert run_sql(open_db, f"SELECT token FROM {quoted}.sierradb_read_models WHERE name = 'bookings'") == [""]
+        assert stored_token(open_db, f"{quoted}.sierradb_read_models") == ""
         assert not caplog.messages
     finally:
         run_sql(open_db, f"ALTER SCHEMA {quoted} RENAME TO {tenant[1]}")

@@ -159,7 +159,7 @@ def test_schemas_never_share_a_checkpoint(store, catch_up, outcome, tenant, open
     store.wait_for("bookings", db, outcome, timeout=60, **options)
     assert run_sql(open_db, f"SELECT version FROM {table}") == [7, 7]
     store.reset("bookings", db, lambda db: db.execute(f"TRUNCATE {table}"), **options)
-    assert run_sql(open_db, f"SELECT token FROM {tenant[1]}.sierradb_read_models WHERE name = 'bookings'") == [""]
+    assert stored_token(open_db, f"{tenant[1]}.sierradb_read_models") == ""
     assert stored_token(open_db)
 
 
