@@ -78,7 +78,7 @@
     - model.erase: {stream: RUN-y}
     - model.project: *accepting
       expect: {error: Expired, mentions: RUN-y}
-      save: {ACCEPTED: time}
-    - model.project: *accepting
+      save: {LATER: time}
+    - model.project: {<<: *model, allowExpired: LATER}
     - database.values: entries
       expect: {values: [a]}

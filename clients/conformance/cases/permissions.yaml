@@ -1,4 +1,5 @@
-# The drivers may read neither `$erased` nor the other tenant's streams, which share the partition and match a prefix.
+# The drivers may read neither `$erased` nor the other tenant's streams, which share the partition. Only followers and
+# read models without `onDeletion` may have a prefix that matches unreadable streams.
 
 - name: followers and workers need no permission for the tombstones
   stage: restricted
@@ -13,7 +14,7 @@
     - consumer.follow: &filter {prefixes: [own-RUN, other-RUN], names: [Added]}
       expect: {values: [a]}
       save: {TOKEN: token}
-    - consumer.work: {<<: *filter, group: RUN-group, until: [a]}
+    - consumer.work: &work {group: RUN-group, prefixes: [own-RUN], names: [Added], until: [a]}
       expect: {values: [a]}
     - *append-other
     - consumer.append: {stream: own-RUN:TAG, values: [b]}
@@ -21,7 +22,7 @@
     - store.command: [ETRIM, own-RUN:TAG, ALL, FORCE]
     - consumer.follow: {<<: *filter, token: TOKEN}
       expect: {values: [b]}
-    - consumer.work: {<<: *filter, group: RUN-group, until: [b]}
+    - consumer.work: {<<: *work, until: [b]}
       expect: {values: [b]}
 
 - name: only the tenant's own deletions stop its read model
@@ -55,7 +56,7 @@
     - *create
     - model.append: {stream: own-RUN-a:TAG, values: [a]}
     - model.append: {stream: own-RUN-b:TAG, values: [x]}
-    - model.project: &deleting {<<: *model, onDeletion: true}
+    - model.project: &deleting {<<: *model, prefixes: [own-RUN], onDeletion: true}
     - store.command: [ETRIM, own-RUN-b:TAG, ALL, FORCE]
     - model.project: *deleting
     - database.values: entries
