@@ -6,6 +6,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.erase.DeliveryMark;
 import io.sierra.storage.erase.Tombstone;
 import java.io.IOException;
 import java.time.Duration;
@@ -39,7 +40,7 @@ final class TombstoneAppender {
     }
 
     void append(EventStore store, int partitionId, NewEvent tombstone) throws IOException {
-        send(store, partitionId, tombstone);
+        send(store, partitionId, DeliveryMark.addTo(tombstone));
         if (inFlight.size() == BATCH_SIZE) {
             flush(store);
         }

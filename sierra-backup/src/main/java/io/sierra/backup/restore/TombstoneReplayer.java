@@ -12,6 +12,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.read.CheckpointStreamNaming;
 import io.sierra.storage.read.DeadlineStreamContentKind;
@@ -408,12 +409,18 @@ public final class TombstoneReplayer {
         if (erasure.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
                 && !isOffline(store, id, prefix + "*: expiry by age")
                 && erasure.firstSequence() < end) {
-            long latestMillis = tombstone.details().latestMillis();
+            long eventsEnd = tombstone.details().eventsEnd();
+            TrimTombstoneMetadata details =
+                    new TrimTombstoneMetadata(
+                            tombstone.details().latestMillis(),
+                            /* previousNumber= */ -1,
+                            /* isByAge= */ false,
+                            eventsEnd <= end ? eventsEnd : TrimTombstoneMetadata.UNKNOWN);
             appender.append(
                     store,
                     id,
                     ExpiryTombstoneFactory.createPrefixExpiry(
-                            id, prefix, except, erasure.firstSequence(), end, latestMillis));
+                            id, prefix, except, erasure.firstSequence(), end, details));
             appender.flush(store); // a prefix's tombstones must stay in order
             if (reportedPrefixes.add(prefix)) {
                 listener.onDeletionApplied(prefix + "*: expiry by age");

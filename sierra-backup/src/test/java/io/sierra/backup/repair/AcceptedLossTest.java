@@ -21,6 +21,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamNameRange;
@@ -476,6 +477,9 @@ final class AcceptedLossTest {
             assertThat(store.engine().reader().findLoss(id, first, end).lostSequence())
                     .isEqualTo(store.engine().reader().expiredRange(id, first, end).lostSequence());
         }
+        ExpiredRange loss = store.engine().reader().findLoss(id, 0, end);
+        assertThat(loss.lostMillis())
+                .isEqualTo(loss.lostSequence() == ExpiredRange.NONE ? 0 : NOON.toEpochMilli());
     }
 
     private static void assertServes(MemoryDevice device, List<StoredEvent> events)

@@ -64,6 +64,7 @@ final class ClusterReader implements NodeReader {
     private final Duration timeout;
     private final IntConsumer onEndAdvanced;
     private final SequenceJumpCache jumps;
+    private final RemoteTrimHorizons trimHorizons;
 
     /** The reader from which the variants derive. */
     private final EventReader root;
@@ -92,6 +93,7 @@ final class ClusterReader implements NodeReader {
         this.prefetched = null;
         this.startMillis = ScanRange.NO_START;
         this.jumps = new SequenceJumpCache(id -> known.readRouteOf(id) == Route.FAILED);
+        this.trimHorizons = others.trimHorizons();
         this.root = this;
         this.nearby = new ClusterReader(this, /* others= */ null, Duration.ZERO, null);
         this.withoutRetries = new ClusterReader(this, others, Duration.ZERO, null);
@@ -122,6 +124,7 @@ final class ClusterReader implements NodeReader {
         this.onEndAdvanced = parent.onEndAdvanced;
         this.prefetched = prefetched;
         this.jumps = parent.jumps;
+        this.trimHorizons = parent.trimHorizons;
         this.root = parent.root;
         if (others == null) {
             this.nearby = this;
@@ -424,7 +427,10 @@ final class ClusterReader implements NodeReader {
                 partitionId,
                 watermark,
                 () -> request.readFrom(store),
-                wait -> ExpiredRangeCodec.read(askExpired(request, wait)));
+                wait ->
+                        needsVersions
+                                ? ExpiredRangeCodec.read(askExpired(request, wait))
+                                : ExpiredRangeCodec.readWithLossTime(askExpired(request, wait)));
     }
 
     @Override
@@ -448,7 +454,21 @@ final class ClusterReader implements NodeReader {
 
     @Override
     public long trimHorizonMillis(int partitionId) throws IOException {
-        return store.trimHorizonMillis(partitionId);
+        long watermark = watermark(partitionId);
+        if (!isHere(partitionId, watermark) && !trimHorizons.isCurrent(partitionId)) {
+            ReadRequest.PartitionBound part =
+                    new ReadRequest.PartitionBound(partitionId, watermark);
+            ScanRange nothing = ScanRange.ascending(1, 0).since(0);
+            others().ask(new ReadRequest.PartitionEvents(part, nothing, /* count= */ 0), timeout)
+                    .close();
+        }
+        // The local store may have served a scan before it fell behind.
+        boolean mayHaveServed =
+                storeFailures.apply(partitionId) == null
+                        && (store.watermark(partitionId) > 0 || isLocal(partitionId));
+        return Math.max(
+                trimHorizons.millisOf(partitionId),
+                mayHaveServed ? store.trimHorizonMillis(partitionId) : 0);
     }
 
     @Override

@@ -36,6 +36,22 @@ final class ExpiredRangeCodec {
         return new ExpiredRange(end, lost, versions);
     }
 
+    /** Writes the answer to a search for a loss. */
+    static void writeWithLossTime(ExpiredRange found, MessageWriter out) {
+        write(found, out);
+        out.writeVarLong(found.lostMillis());
+    }
+
+    /** Reads such an answer. Protocol 14 has no time, and may have {@link #writeLoss} instead. */
+    static ExpiredRange readWithLossTime(MessageReader in) {
+        ExpiredRange found = read(in);
+        long millis = in.hasMore() ? in.readVarLong() : 0;
+        return in.hasMore()
+                ? found
+                : new ExpiredRange(
+                        found.endSequence(), found.lostSequence(), found.lastVersions(), millis);
+    }
+
     /** Extends the answer for a single sequence. */
     static void writeLoss(@Nullable LostEventRange loss, MessageWriter out) {
         if (loss != null) {

@@ -14,6 +14,7 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamNameRange;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -60,20 +61,48 @@ sealed interface ReadRequest {
         return IndexQuery.ALL;
     }
 
-    /** Writes the request, and then the longest allowed response and the query if it has them. */
+    /** Returns the ranges of the request's scans. */
+    default List<ScanRange> ranges() {
+        return switch (this) {
+            case StreamEvents scan -> List.of(scan.range);
+            case PartitionEvents scan -> List.of(scan.range);
+            case ScanBatch batch -> batch.scans.stream().map(next -> next.scan.range()).toList();
+            default -> List.of();
+        };
+    }
+
+    default boolean hasStart() {
+        return ranges().stream().anyMatch(ScanRange::hasStart);
+    }
+
+    default List<Integer> scannedPartitionIds() {
+        return this instanceof ScanBatch batch
+                ? batch.scans.stream().map(next -> next.scan.partitionId()).toList()
+                : parts().stream().map(PartitionBound::partitionId).toList();
+    }
+
+    /**
+     * Writes the request, and then the longest allowed response, the query and the starts of its
+     * scans, as far as it has them. A node with protocol 14 ignores the starts.
+     */
     default void write(MessageWriter out, int maxEventBytes) {
         write(out);
         IndexQuery query = query();
+        boolean hasStart = hasStart();
+        boolean writesQuery = hasStart || !query.matchesAll();
         if (returnsEvents()) {
             out.writeVarLong(maxEventBytes);
-        } else if (!query.matchesAll()) {
+        } else if (writesQuery) {
             out.writeVarLong(Integer.MAX_VALUE);
         }
-        if (!query.matchesAll()) {
+        if (writesQuery) {
             for (Set<Integer> terms :
                     List.of(query.names(), query.categories(), query.additional())) {
                 out.writeList(terms, term -> out.writeVarLong(Integer.toUnsignedLong(term)));
             }
+        }
+        if (hasStart) {
+            ranges().forEach(range -> out.writeVarLong(range.startMillis()));
         }
     }
 
@@ -87,6 +116,33 @@ sealed interface ReadRequest {
             case ScanBatch batch -> new ScanBatch(batch.scans, batch.events, batch.maxBytes, query);
             case ExpiredEvents expired ->
                     new ExpiredEvents(expired.part, expired.first, expired.end, query.matchesAll());
+            default -> this;
+        };
+    }
+
+    /** Returns this request with the starts that follow its query, if any. */
+    default ReadRequest withStartsFrom(MessageReader in) {
+        if (!in.hasMore()) {
+            return this;
+        }
+        return switch (this) {
+            case StreamEvents scan ->
+                    new StreamEvents(
+                            scan.part,
+                            scan.streamId,
+                            scan.key,
+                            scan.range.since(in.readVarLong()),
+                            scan.count);
+            case PartitionEvents scan ->
+                    new PartitionEvents(
+                            scan.part, scan.range.since(in.readVarLong()), scan.count, scan.query);
+            case ScanBatch batch -> {
+                List<TimedScan> scans = new ArrayList<>();
+                for (TimedScan next : batch.scans) {
+                    scans.add(new TimedScan(next.scan.since(in.readVarLong()), next.nanos));
+                }
+                yield new ScanBatch(scans, batch.events, batch.maxBytes, batch.query);
+            }
             default -> this;
         };
     }

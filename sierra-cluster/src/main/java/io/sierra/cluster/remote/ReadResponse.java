@@ -13,11 +13,17 @@ sealed interface ReadResponse {
     int UNAVAILABLE = 2;
     int TOO_LARGE = 3;
 
+    /** Like {@link #FOUND}, followed by a trim horizon. Answers only a scan with a start. */
+    int FOUND_SINCE = 4;
+
+    /** The horizon of a response that has none. */
+    long NO_HORIZON = Long.MIN_VALUE;
+
     /** Responses up to this length need no reservation in the {@link ResponseMemoryLimiter}. */
     int SMALL_BYTES = 512 << 10;
 
-    /** The bytes that follow the events of a {@link Found} response. */
-    int TRAILER_BYTES = Long.BYTES;
+    /** The most bytes that follow the events of a {@link Found} response. */
+    int TRAILER_BYTES = 2 * Long.BYTES;
 
     int EXPECTED_BYTES = 1 << 10;
 
@@ -28,9 +34,18 @@ sealed interface ReadResponse {
      *     search, 1 if found and else 0; for a version lookup, the last version or -1
      * @param events the encoded result, usually an {@link EventPage}
      * @param reservation the memory of a large response, which {@link #close} releases
+     * @param trimHorizonMillis the node's horizon after a scan with a start, or {@link #NO_HORIZON}
      */
-    record Found(long value, ByteBuffer events, @Nullable Reservation reservation)
+    record Found(
+            long value,
+            ByteBuffer events,
+            @Nullable Reservation reservation,
+            long trimHorizonMillis)
             implements ReadResponse, AutoCloseable {
+        Found(long value, ByteBuffer events, @Nullable Reservation reservation) {
+            this(value, events, reservation, NO_HORIZON);
+        }
+
         @Override
         public void close() {
             if (reservation != null) {
@@ -65,10 +80,12 @@ sealed interface ReadResponse {
     static ReadResponse read(MessageReader in) {
         int code = in.readTypeCode();
         return switch (code) {
-            case FOUND -> {
+            case FOUND, FOUND_SINCE -> {
                 ByteBuffer rest = in.remainingBytes();
-                int end = rest.remaining() - TRAILER_BYTES;
-                yield new Found(rest.getLong(end), rest.slice(0, end), /* reservation= */ null);
+                int end = rest.remaining() - (code == FOUND ? Long.BYTES : TRAILER_BYTES);
+                long horizon = code == FOUND ? NO_HORIZON : rest.getLong(end + Long.BYTES);
+                yield new Found(
+                        rest.getLong(end), rest.slice(0, end), /* reservation= */ null, horizon);
             }
             case UNAVAILABLE -> new Unavailable(in.readString());
             case TOO_LARGE -> new TooLarge(in.readVarInt());

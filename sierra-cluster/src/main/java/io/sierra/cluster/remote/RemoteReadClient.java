@@ -10,6 +10,7 @@ import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -49,6 +50,7 @@ final class RemoteReadClient implements AutoCloseable {
     private final PartitionMetadataCache known;
     private final PeerCalls<ReadResponse> calls;
     private final ResponseMemoryLimiter budget;
+    private final RemoteTrimHorizons trimHorizons = new RemoteTrimHorizons(InstantSource.system());
     private final Map<Integer, Semaphore> permitsByNode = new ConcurrentHashMap<>();
 
     /** By node index: the {@link System#nanoTime} until which that node is tried last. */
@@ -59,6 +61,10 @@ final class RemoteReadClient implements AutoCloseable {
         this.known = known;
         this.calls = new PeerCalls<>(sender);
         this.budget = budget;
+    }
+
+    RemoteTrimHorizons trimHorizons() {
+        return trimHorizons;
     }
 
     interface RequestFactory {
@@ -244,6 +250,7 @@ final class RemoteReadClient implements AutoCloseable {
         Reservation reservation = reserve(request, lengthBytes, timeout);
         try {
             response = ask(node, out -> request.write(out, lengthBytes), waitNanos);
+            trimHorizons.onResponse(request, response);
             if (response instanceof ReadResponse.Found found) {
                 reservation.retain();
                 return new ReadResponse.Found(found.value(), found.events(), reservation);
@@ -326,6 +333,8 @@ final class RemoteReadClient implements AutoCloseable {
                 int node = call.getKey();
                 responses.put(node, await(node, call.getValue(), deadline - System.nanoTime()));
             }
+            responses.forEach((node, response) ->
+                    trimHorizons.onResponse(Objects.requireNonNull(requests.get(node)), response));
             return responses;
         } finally {
             opened.values().forEach(call -> call.close());

@@ -94,7 +94,7 @@ final class RemoteReadService implements AutoCloseable {
         try {
             ReadRequest head = ReadRequest.read(in);
             allowedBytes = in.hasMore() ? in.readVarLong() : Long.MAX_VALUE;
-            request = head.withQueryFrom(in);
+            request = head.withQueryFrom(in).withStartsFrom(in);
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a read request from node {}: {}", node, e.toString());
             reject(node, number, e.toString());
@@ -104,7 +104,10 @@ final class RemoteReadService implements AutoCloseable {
     }
 
     private void answer(int node, long number, ReadRequest request, long allowedBytes) {
-        MessageWriter found = ReadResponse.begin(number).writeTypeCode(ReadResponse.FOUND);
+        MessageWriter found =
+                ReadResponse.begin(number)
+                        .writeTypeCode(
+                                request.hasStart() ? ReadResponse.FOUND_SINCE : ReadResponse.FOUND);
         try (EventPageWriter page = new EventPageWriter(found, allowedBytes, largeResponses)) {
             send(node, buildResponse(request, number, found, page));
         } catch (ReaderPoolGuard.InArchiveException _) {
@@ -141,6 +144,9 @@ final class RemoteReadService implements AutoCloseable {
             return ReadResponse.unavailable(number, reason);
         }
         ReadResponse.finishFoundResponse(out, executeRead(request, out, page));
+        if (request.hasStart()) {
+            out.writeLong(trimHorizonMillis(request));
+        }
         if (page.rejectedBytes() > 0) {
             return ReadResponse.begin(number)
                     .writeTypeCode(ReadResponse.TOO_LARGE)
@@ -149,6 +155,17 @@ final class RemoteReadService implements AutoCloseable {
         // Check again: this read may have discovered corruption, and so be incomplete.
         reason = unavailableReason(request.parts());
         return reason == null ? out : ReadResponse.unavailable(number, reason);
+    }
+
+    /** Returns the latest horizon of the partitions that a request has scanned. */
+    private long trimHorizonMillis(ReadRequest request) throws IOException {
+        long latest = 0;
+        for (int partitionId : request.scannedPartitionIds()) {
+            if (canServe.test(partitionId)) {
+                latest = Math.max(latest, store.trimHorizonMillis(partitionId));
+            }
+        }
+        return latest;
     }
 
     /** Returns why this node cannot serve the request, or null if it can. */
@@ -200,6 +217,10 @@ final class RemoteReadService implements AutoCloseable {
                 yield 0;
             }
             case ReadRequest.StreamLookup lookup -> lookUp(lookup, out);
+            case ReadRequest.ExpiredEvents asked when !asked.needsVersions() -> {
+                ExpiredRangeCodec.writeWithLossTime(asked.readFrom(store), out);
+                yield 0;
+            }
             case ReadRequest.ExpiredEvents asked -> {
                 ExpiredRangeCodec.write(asked.readFrom(store), out);
                 if (asked.end() == asked.first() + 1) {

@@ -275,7 +275,7 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     private List<Entry> withoutErased(List<Entry> entries) {
-        return logs.hasPendingTombstones()
+        return logs.mayChangeSentEntries()
                 ? entries.stream().<Entry>map(this::withoutErased).toList()
                 : entries;
     }

@@ -11,10 +11,12 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventCounts;
+import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
+import io.sierra.storage.segment.LostEventRange;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -74,6 +76,25 @@ final class ReadRequestTest {
                 (ReadRequest.PartitionEvents) ReadRequest.read(new MessageReader(out.toBytes()));
         assertThat(read.range().selection().names()).containsExactly(name, new byte[0]);
         assertThat(read.count()).isEqualTo(7);
+    }
+
+    @Test
+    void lossTime_roundTrips_andIsUnknownInTheAnswersOfProtocol14() {
+        ExpiredRange unknown = new ExpiredRange(8, 7, List.of());
+        ExpiredRange known = new ExpiredRange(8, 7, List.of(), /* lostMillis= */ 1_234);
+        MessageWriter current = new MessageWriter(1);
+        ExpiredRangeCodec.writeWithLossTime(known, current);
+        MessageWriter old = new MessageWriter(1);
+        ExpiredRangeCodec.write(unknown, old);
+        byte[] withoutLoss = old.toBytes();
+        ExpiredRangeCodec.writeLoss(new LostEventRange(7, 8, List.of()), old);
+
+        assertThat(ExpiredRangeCodec.readWithLossTime(new MessageReader(current.toBytes())))
+                .isEqualTo(known);
+        assertThat(ExpiredRangeCodec.readWithLossTime(new MessageReader(withoutLoss)))
+                .isEqualTo(unknown);
+        assertThat(ExpiredRangeCodec.readWithLossTime(new MessageReader(old.toBytes())))
+                .isEqualTo(unknown);
     }
 
     @Test

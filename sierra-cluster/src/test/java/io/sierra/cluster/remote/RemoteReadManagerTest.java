@@ -41,6 +41,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -78,6 +79,10 @@ final class RemoteReadManagerTest {
     private final List<ReadRequest> sent = new CopyOnWriteArrayList<>();
     private int partitionId;
     private volatile boolean areSlow;
+
+    /** True if the replicas do not read the start at the end of a request, as in protocol 14. */
+    private volatile boolean ignoreStarts;
+
     private Duration timeout = Duration.ofMillis(200);
     private final AtomicInteger largeResponses = new AtomicInteger();
     private final List<EventId> ids = new ArrayList<>();
@@ -141,6 +146,10 @@ final class RemoteReadManagerTest {
             if (in.readTypeCode() == MessageKinds.READ) {
                 var _ = in.readLong(); // the request number
                 sent.add(ReadRequest.read(in));
+            }
+            if (ignoreStarts) { // the start 0 takes one byte
+                nodes.get(to).onMessage(from, Arrays.copyOf(message, message.length - 1));
+                return true;
             }
         } else if (areSlow) {
             CompletableFuture.delayedExecutor(1_100, TimeUnit.MILLISECONDS)
@@ -566,6 +575,70 @@ final class RemoteReadManagerTest {
 
         assertThat(reader().findLoss(partitionId, 0, end))
                 .isEqualTo(new ExpiredRange(end, ExpiredRange.NONE, List.of()));
+    }
+
+    @Test
+    void scansWithAStart_receiveTheEventsOfLaterTrims() throws IOException {
+        long end = trimAllEvents();
+        NodeReader early = reader().since(0);
+        NodeReader batching = early.withBatching().withoutRetries();
+        batching.prefetch(Stream.of(PartitionScan.of(partitionId, 0, end)), 10, IndexQuery.ALL);
+        List<Long> versions = new ArrayList<>();
+
+        early.scanStream(
+                STREAM,
+                STREAM.defaultPartitionKey(),
+                0,
+                2,
+                9,
+                end,
+                event -> versions.add(event.streamVersion()));
+
+        assertThat(versions).isEqualTo(upTo(3));
+        assertThat(sequencesOf(early, end)).isEqualTo(upTo(end));
+        assertThat(sequencesOf(batching, end)).isEqualTo(upTo(end));
+        assertThat(sequencesOf(batching.since(ScanRange.NO_START), end)).containsExactly(end - 1);
+        assertThat(sequencesOf(reader().since(System.currentTimeMillis() + 60_000), end))
+                .containsExactly(end - 1);
+    }
+
+    @Test
+    void trimHorizon_isThatOfTheReplica() throws IOException {
+        long before = stores.getLast().engine().reader().trimHorizonMillis(partitionId);
+
+        assertThat(reader().trimHorizonMillis(partitionId))
+                .isBetween(
+                        before, stores.getLast().engine().reader().trimHorizonMillis(partitionId));
+    }
+
+    @Test
+    void replicaThatIgnoresTheStart_raisesTheHorizonAboveAllTrims() throws IOException {
+        long end = trimAllEvents();
+        long trimmedMillis = System.currentTimeMillis();
+        ignoreStarts = true;
+        assertThat(sequencesOf(reader().since(0), end)).containsExactly(end - 1);
+        ignoreStarts = false;
+        assertThat(sequencesOf(reader().since(0), end)).isEqualTo(upTo(end));
+
+        assertThat(reader().trimHorizonMillis(partitionId)).isGreaterThanOrEqualTo(trimmedMillis);
+    }
+
+    /** Deletes the stream, and returns the end of its partition. */
+    private long trimAllEvents() throws IOException {
+        assertThat(stores.getLast().trimAll(STREAM)).isEqualTo(EVENTS);
+        return EVENTS + 1;
+    }
+
+    private List<Long> sequencesOf(NodeReader reader, long end) throws IOException {
+        List<Long> sequences = new ArrayList<>();
+        reader.scanPartition(
+                partitionId,
+                0,
+                end - 1,
+                Long.MAX_VALUE,
+                end,
+                event -> sequences.add(event.partitionSequence()));
+        return sequences;
     }
 
     @Test

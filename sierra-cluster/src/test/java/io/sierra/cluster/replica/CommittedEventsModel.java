@@ -4,6 +4,8 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.protocol.id.EventId;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.testing.StoredEvent;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -11,7 +13,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -111,7 +115,73 @@ final class CommittedEventsModel {
                 throw violation("%s shows %s, which it knows to be erased", node, event);
             }
         }
+        if (shown.stream().anyMatch(event -> tombstones.containsKey(event.id()))) {
+            showSinceBeginning(node, store.reader(), partitionId, end);
+        }
         return end;
+    }
+
+    /**
+     * Checks a reader with a start: it receives no erased contents and no event of an unmarked
+     * trim, but all events whose trims are deliverable and newer than the node's horizon.
+     */
+    private void showSinceBeginning(Member node, EventReader reader, int partitionId, long end)
+            throws IOException {
+        long horizon = reader.trimHorizonMillis(partitionId);
+        List<StoredEvent> log = partitions.get(partitionId).subList(0, (int) end);
+        List<StoredEvent> stored =
+                log.stream().filter(event -> tombstones.containsKey(event.id())).toList();
+        long first =
+                stored.stream()
+                        .filter(event -> millisOf(event) > horizon)
+                        .mapToLong(event -> tombstoneOf(event).firstSequence())
+                        .min()
+                        .orElse(end);
+        Map<Long, StoredEvent> shown = new HashMap<>();
+        var _ =
+                reader.scanPartition(
+                        partitionId,
+                        ScanRange.ascending(first, end - 1).since(0),
+                        Long.MAX_VALUE,
+                        end,
+                        event -> {
+                            shown.put(event.partitionSequence(), StoredEvent.of(event));
+                            return true;
+                        });
+        for (StoredEvent event : log.subList((int) first, log.size())) {
+            StoredEvent found = shown.get(event.partitionSequence());
+            boolean isRequired = !mayLack.test(node.node(), event);
+            for (StoredEvent covering : stored) {
+                Tombstone tombstone = tombstoneOf(covering);
+                if (!covers(tombstone, event)) {
+                    continue;
+                }
+                boolean isErasure = tombstone.expiry() == null;
+                if (found != null && (isErasure ? !found.isErased() : !tombstone.isDeliverable())) {
+                    throw violation("%s delivers %s despite %s", node, found, tombstone);
+                }
+                isRequired &=
+                        isErasure || (tombstone.isDeliverable() && millisOf(covering) > horizon);
+            }
+            // A node that lags has not received every trim that its sender had applied.
+            if (found == null && isRequired && end == end(partitionId)) {
+                throw violation("%s does not deliver %s; its horizon is %d", node, event, horizon);
+            }
+        }
+    }
+
+    private Tombstone tombstoneOf(StoredEvent event) {
+        return Objects.requireNonNull(tombstones.get(event.id()));
+    }
+
+    private static long millisOf(StoredEvent event) {
+        return TimeUnit.NANOSECONDS.toMillis(event.timestampNanos());
+    }
+
+    private static boolean covers(Tombstone tombstone, StoredEvent event) {
+        return tombstone.streamId().toString().equals(event.streamId())
+                && tombstone.firstVersion() <= event.streamVersion()
+                && event.streamVersion() <= tombstone.lastVersion();
     }
 
     /** Advances past the known events before a sequence, and adds them to {@code passed}. */
@@ -153,9 +223,7 @@ final class CommittedEventsModel {
                         .anyMatch(tombstone ->
                                 tombstone != null
                                         && kind.test(tombstone)
-                                        && tombstone.streamId().toString().equals(event.streamId())
-                                        && tombstone.firstVersion() <= event.streamVersion()
-                                        && event.streamVersion() <= tombstone.lastVersion());
+                                        && covers(tombstone, event));
     }
 
     /** Returns true if any committed tombstone erases the event. */

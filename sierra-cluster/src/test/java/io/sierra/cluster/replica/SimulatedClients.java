@@ -14,6 +14,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import io.sierra.storage.erase.DeliveryMark;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.erase.TombstonePayload;
@@ -185,9 +186,7 @@ final class SimulatedClients {
     private SimulatedAppend newTombstone(int partitionId, String name, byte[] payload) {
         PartitionKey key = Tombstone.partitionKeyOf(partitionId);
         EventId id = EventId.generate(world.time().now() / MILLI, key.hash(), world.random());
-        confirmed.onTombstone(
-                id, Objects.requireNonNull(Tombstone.parse(partitionId, 0, 0, 0, payload)));
-        NewEvent event =
+        NewEvent unmarked =
                 new NewEvent(
                         Tombstone.STREAM,
                         TestEventFactory.utf8(name),
@@ -196,6 +195,9 @@ final class SimulatedClients {
                         NewEvent.NOW,
                         payload,
                         new byte[0]);
+        NewEvent event = appends.size() % 4 == 0 ? unmarked : DeliveryMark.addTo(unmarked);
+        confirmed.onTombstone(
+                id, Objects.requireNonNull(Tombstone.parse(partitionId, 0, 0, 0, event.payload())));
         return new SimulatedAppend(
                 appends.size(), partitionId, new Command.AppendMany(key, List.of(event)));
     }

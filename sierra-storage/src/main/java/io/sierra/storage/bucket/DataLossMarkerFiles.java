@@ -2,7 +2,9 @@ package io.sierra.storage.bucket;
 
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.GapMarkerFile;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -16,20 +18,19 @@ import org.slf4j.LoggerFactory;
 final class DataLossMarkerFiles {
     private static final Logger LOG = LoggerFactory.getLogger(DataLossMarkerFiles.class);
 
-    /** Name prefix of the file that marks a partition which has received a lost run. */
-    private static final String GAP_MARKER = "gap-";
-
     private final Device device;
+    private final InstantSource clock;
     private final String replacedPath;
 
     /** Whether a repair has accepted a loss in this store. */
     private final boolean hasAcceptedLoss;
 
-    /** By partition: whether its {@link #GAP_MARKER} may exist. */
+    /** By partition: whether its {@link GapMarkerFile} may exist. */
     private final Map<Integer, Boolean> gaps = new ConcurrentHashMap<>();
 
-    DataLossMarkerFiles(Device device, int bucketId) {
+    DataLossMarkerFiles(Device device, int bucketId, InstantSource clock) {
         this.device = device;
+        this.clock = clock;
         this.replacedPath = "replaced-events-" + bucketId;
         this.hasAcceptedLoss = mayExist("loss-id");
         if (mayExist(replacedPath)) {
@@ -53,17 +54,13 @@ final class DataLossMarkerFiles {
 
     boolean mayHaveLoss(int partitionId) {
         return hasAcceptedLoss
-                || gaps.computeIfAbsent(partitionId, id -> mayExist(GAP_MARKER + id));
+                || gaps.computeIfAbsent(partitionId, id -> mayExist(GapMarkerFile.pathOf(id)));
     }
 
     /** Durably records a received run, and the local sequences that it replaces, if any. */
     boolean tryMark(int partitionId, long firstReplaced, long endReplaced) {
         try {
-            if (device.exists(GAP_MARKER + partitionId)) {
-                device.syncDirectory(""); // an earlier attempt may have failed at this step
-            } else {
-                AtomicFile.write(device, GAP_MARKER + partitionId, new byte[0]);
-            }
+            GapMarkerFile.write(device, partitionId, clock.millis());
             gaps.put(partitionId, true);
             if (firstReplaced < endReplaced) {
                 String earlier =

@@ -4,6 +4,7 @@ import io.sierra.storage.archive.BucketArchiver;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.catchup.SegmentEntryIndex;
 import io.sierra.storage.compaction.TombstonedEventLocator;
+import io.sierra.storage.compaction.TrimHorizon;
 import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.io.Device;
@@ -126,6 +127,10 @@ public final class HealableBucket {
     /** Returns the committed tombstones that compaction has not applied, or has just applied. */
     public TombstoneSet pendingTombstones() {
         return store.compactor().pendingTombstones().committedTombstones();
+    }
+
+    public TrimHorizon trimHorizon() {
+        return store.compactor().trimHorizon();
     }
 
     /** Returns one more than the highest number of a partition's compacted tombstones. */

@@ -4,6 +4,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.archive.ArchiveFrameFetcher;
 import io.sierra.storage.catchup.ReplicaCatchUpReader;
+import io.sierra.storage.compaction.TrimHorizon;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.erase.TombstoneSet;
@@ -58,6 +59,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     private final FormatFeatureGate features;
     private final TombstoneSet hidden;
     private final TombstoneSet confirmed;
+    private final TrimHorizon trimHorizon;
     private final FrameEraser eraser = new FrameEraser();
     private final FrameEncoder encoder = new FrameEncoder();
     private final FrameReader reader;
@@ -72,6 +74,7 @@ public final class ReplicatedLogs implements AutoCloseable {
             Collection<PartitionLog> staged,
             TombstoneSet hidden,
             TombstoneSet confirmed,
+            TrimHorizon trimHorizon,
             ArchiveFrameFetcher archive) {
         this.bucketId = bucketId;
         this.logs = logs;
@@ -79,9 +82,10 @@ public final class ReplicatedLogs implements AutoCloseable {
         this.staged = staged;
         this.history = new ReplicaCatchUpReader(bucketId, files, logs, writer, archive);
         this.features = files.features();
-        this.losses = new DataLossMarkerFiles(files.device(), bucketId);
+        this.losses = new DataLossMarkerFiles(files.device(), bucketId, files.clock());
         this.hidden = hidden;
         this.confirmed = confirmed;
+        this.trimHorizon = trimHorizon;
         this.reader =
                 new FrameReader(files.segmentId(bucketId, 0), "a new frame", MemorySegment.NULL);
     }
@@ -218,6 +222,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         PartitionLog log = log(sent.partitionId());
         EncodedEntry entry = sent.isRangeSuffix() ? chained(sent, log) : sent;
         try {
+            trimHorizon.adoptFrom(sent);
             if (sent.kind() == FrameKind.LOST) {
                 entry = EncodedEntry.ofLostRange(missingPart(sent.decodeRange(), log));
 
@@ -487,9 +492,9 @@ public final class ReplicatedLogs implements AutoCloseable {
         return List.copyOf(log(partitionId).uncommittedEntries());
     }
 
-    /** Returns true if committed tombstones hide events that may still be in the files. */
-    public boolean hasPendingTombstones() {
-        return !confirmed.isEmpty();
+    /** Returns false if {@link #stripDeletedEvents} would change no entry. */
+    public boolean mayChangeSentEntries() {
+        return !confirmed.isEmpty() || trimHorizon.isAhead();
     }
 
     /** Returns a counter that increases with each committed tombstone. */
@@ -498,17 +503,20 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /**
-     * Strips erased and expired events from an entry before it is sent to another node. Only
-     * committed tombstones apply, because stripped contents cannot be restored (invariant X2).
+     * Strips erased events, and expired events that no consumer can receive, from an entry before
+     * it is sent to another node. Only committed tombstones apply, because stripped contents cannot
+     * be restored (invariant X2).
      */
     public EncodedEntry stripDeletedEvents(EncodedEntry entry) {
         if (!entry.kind().hasEvents()) {
-            return entry;
+            return trimHorizon.addTo(entry);
         }
         reader.moveToUnverified(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
-        return confirmed.coversAnyEvent(reader)
-                ? eraser.copyErased(reader, confirmed::isErased, confirmed::isExpired)
-                : entry;
+        return trimHorizon.addTo(
+                confirmed.changesCopyOf(reader)
+                        ? eraser.copyErased(
+                                reader, confirmed::isErased, confirmed::isExpiredInCopies)
+                        : entry);
     }
 
     /** Closes the cached segment files, because they may have been replaced. */

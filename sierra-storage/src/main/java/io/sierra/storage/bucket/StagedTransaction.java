@@ -91,7 +91,7 @@ final class StagedTransaction {
     /** Parses the tombstone, stored in the given segment. Returns null for other events. */
     @Nullable Tombstone erasure(int segmentNumber) {
         return isTombstone()
-                ? Tombstone.parse(
+                ? Tombstone.parseEffective(
                         partitionId,
                         streamVersions[0],
                         segmentNumber,

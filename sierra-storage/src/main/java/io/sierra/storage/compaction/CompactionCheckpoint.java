@@ -1,5 +1,6 @@
 package io.sierra.storage.compaction;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -29,6 +30,9 @@ public final class CompactionCheckpoint {
     private final String path;
     @Published private volatile Progress progress = new Progress(Map.of(), 0);
 
+    /** The {@link TrimHorizon} in the file, or 0. */
+    @Published private volatile long removedTrimMillis;
+
     private record Progress(Map<Integer, Long> carriedOut, int examinedSegments) {}
 
     /** Holder that loads Jackson only if something was erased, to keep startup fast. */
@@ -40,7 +44,9 @@ public final class CompactionCheckpoint {
     private record Contents(
             @JsonProperty("format_version") int formatVersion,
             @JsonProperty("carried_out") @Nullable Map<Integer, Long> carriedOut,
-            @JsonProperty("examined_segments") int examinedSegments) {}
+            @JsonProperty("examined_segments") int examinedSegments,
+            @JsonProperty("removed_trims") @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+                    long removedTrimMillis) {}
 
     private CompactionCheckpoint(Device device, int bucketId) {
         this.device = device;
@@ -64,6 +70,7 @@ public final class CompactionCheckpoint {
                     notes.progress =
                             new Progress(
                                     new TreeMap<>(contents.carriedOut), contents.examinedSegments);
+                    notes.removedTrimMillis = contents.removedTrimMillis;
                 }
             }
         } catch (IOException e) {
@@ -147,11 +154,31 @@ public final class CompactionCheckpoint {
         save();
     }
 
-    void save() throws IOException {
+    long removedTrimMillis() {
+        return removedTrimMillis;
+    }
+
+    /** Saves the checkpoint unless the file already has this horizon. */
+    synchronized void saveRemovedTrimMillis(long millis) throws IOException {
+        if (millis != removedTrimMillis) {
+            save(millis);
+        }
+    }
+
+    synchronized void save() throws IOException {
+        save(removedTrimMillis);
+    }
+
+    synchronized void save(long newRemovedTrimMillis) throws IOException {
         Progress now = progress;
         byte[] json =
                 Json.MAPPER.writeValueAsBytes(
-                        new Contents(FORMAT_VERSION, now.carriedOut, now.examinedSegments));
+                        new Contents(
+                                FORMAT_VERSION,
+                                now.carriedOut,
+                                now.examinedSegments,
+                                newRemovedTrimMillis));
         ChecksummedFile.write(device, path, json);
+        removedTrimMillis = newRemovedTrimMillis;
     }
 }

@@ -51,6 +51,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * step                                        after a crash
+ * record the trim horizon in erased.json      consumers take the trims for gaps
  * write and verify the new file               startup deletes the new file
  * record the expiring events in the catalogue recorded again, unless already removed
  * rename the new file over the old file       either file exists; both are complete
@@ -97,6 +98,7 @@ public final class SegmentCompactor implements AutoCloseable {
     private final BucketArchiver archive;
     private final Supplier<Catalogue> catalogue;
     private final PendingTombstones waiting;
+    private final TrimHorizon horizon;
     private final TombstonedEventLocator lookups;
     private final BackgroundTask task;
     private final CompactedSegmentInstaller replacer;
@@ -176,7 +178,9 @@ public final class SegmentCompactor implements AutoCloseable {
                         files.eraseDelayMillis(),
                         heapBudget,
                         bucketId);
-        reader.setTrimHorizon(() -> files.clock().millis() - files.eraseDelayMillis());
+        this.horizon =
+                new TrimHorizon(files.clock(), files.eraseDelayMillis(), confirmed, this::notes);
+        reader.setTrimHorizon(horizon::millis);
         this.lookups = new TombstonedEventLocator(index, corruption);
         this.task =
                 new BackgroundTask(
@@ -213,6 +217,7 @@ public final class SegmentCompactor implements AutoCloseable {
         } else if (!files.features().isEnabled(FormatFeatures.REPLICAS)) {
             return; // only replicas of older releases write tombstones without the feature
         }
+        horizon.load();
         try {
             loadTombstones(logs, openSegment, hasTombstones);
         } catch (IOException | RuntimeException e) {
@@ -328,6 +333,10 @@ public final class SegmentCompactor implements AutoCloseable {
     /** Returns the number of the partition's first tombstone that compaction has not applied. */
     public long firstUncompactedTombstone(int partitionId) {
         return notes().next(partitionId);
+    }
+
+    public TrimHorizon trimHorizon() {
+        return horizon;
     }
 
     public PendingTombstones pendingTombstones() {
@@ -534,6 +543,9 @@ public final class SegmentCompactor implements AutoCloseable {
                 && !catalogue.get().isReadyForExpiry(next, batch.nextSegment(), task::schedule)) {
             return false;
         }
+        if (batch.erasures().hasExpiryTombstones()) {
+            horizon.save();
+        }
         SegmentId segment = files.segmentId(bucketId, next);
         boolean isLate =
                 isDiskFull()
@@ -561,6 +573,7 @@ public final class SegmentCompactor implements AutoCloseable {
         if (tombstones.isEmpty()) {
             return null;
         }
+        horizon.raiseAbove(tombstones);
         CompactionBatch batch = newBatch(tombstones);
         lastStepMillis = now;
         waiting.onBegin(batch.erasures().hasExpiryTombstones(), now);
@@ -584,7 +597,7 @@ public final class SegmentCompactor implements AutoCloseable {
         Map<Tombstone, String> blocked = batch.blocked();
         var _ = notes().onApplied(waiting.appliedEndsAfter(carriedOut));
         notes().onExamined(batch.examinedSegments());
-        notes().save();
+        horizon.saveAfterBatch(!blocked.isEmpty());
         if (!carriedOut.isEmpty()) {
             LOG.info("bucket {}: compaction applied {} tombstones", bucketId, carriedOut.size());
         }

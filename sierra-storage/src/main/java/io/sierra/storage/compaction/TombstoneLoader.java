@@ -76,7 +76,7 @@ final class TombstoneLoader {
 
     private void load(EventView event, boolean isNewest) {
         Tombstone tombstone =
-                Tombstone.parse(
+                Tombstone.parseEffective(
                         event.partitionId(),
                         event.streamVersion(),
                         openSegment,

@@ -119,7 +119,10 @@ public record Tombstone(
         };
     }
 
-    /** Returns the tombstone in a frame, or null. Rewinds the reader to before the first event. */
+    /**
+     * Like {@link #parseEffective}, for a frame. Returns null if the frame has no tombstone.
+     * Rewinds the reader to before the first event.
+     */
     public static @Nullable Tombstone readFrom(FrameReader frame) {
         frame.rewindEvents();
         Tombstone found = null;
@@ -129,7 +132,7 @@ public record Tombstone(
                 && frame.hasStreamId(STREAM.utf8())
                 && frame.hasPartitionKey(partitionKeyOf(frame.partitionId()))) {
             found =
-                    parse(
+                    parseEffective(
                             frame.partitionId(),
                             frame.streamVersion(),
                             frame.segment().segmentNumber(),
@@ -138,6 +141,26 @@ public record Tombstone(
         }
         frame.rewindEvents();
         return found;
+    }
+
+    /**
+     * Like {@link #parse}, with the range that a store applies. The payload of an erasure lists
+     * only readable events, but the erasure also covers the requested events that are trimmed,
+     * which a consumer could otherwise receive until compaction.
+     */
+    public static @Nullable Tombstone parseEffective(
+            int partitionId, long number, int segmentNumber, long timeNanos, byte[] payload) {
+        Tombstone parsed = parse(partitionId, number, segmentNumber, timeNanos, payload);
+        if (parsed == null
+                || parsed.expiry != null
+                || DisposableStreams.isDisposable(parsed.streamId)) {
+            return parsed;
+        }
+        try {
+            return TombstonePayload.extendToRequestedRange(parsed, payload);
+        } catch (IOException | NumberFormatException _) {
+            return parsed; // the field is optional
+        }
     }
 
     /** Parses a tombstone's payload. Returns null if invalid, as for an old client event. */

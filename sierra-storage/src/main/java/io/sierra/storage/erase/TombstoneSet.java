@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,10 @@ public final class TombstoneSet {
 
     @Published private volatile int count;
     @Published private volatile int added;
+
+    /** Compaction has begun with no deliverable trim at or after this time. */
+    @Published private volatile long intactSinceMillis;
+
     private Consumer<Tombstone> onAdded = _ -> {};
     private @Nullable Overflow overflow;
 
@@ -254,6 +259,19 @@ public final class TombstoneSet {
         return false;
     }
 
+    /** Records that compaction has begun with the deliverable trims up to this time. */
+    public void onRemoving(long trimMillis) {
+        intactSinceMillis = trimMillis + 1;
+    }
+
+    /**
+     * Returns true if a copy for another replica must omit the event. A deliverable trim's events
+     * are copied until compaction begins to remove them.
+     */
+    public boolean isExpiredInCopies(FrameReader event) {
+        return isExpired(event, Long.MAX_VALUE, intactSinceMillis);
+    }
+
     public boolean mayHaveExpiredEvents(StreamId stream, int partitionId) {
         if (trimmed.has(stream)
                 || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
@@ -299,13 +317,22 @@ public final class TombstoneSet {
 
     /** Returns true if a tombstone changes any event in the frame. Rewinds the reader's events. */
     public boolean coversAnyEvent(FrameReader frame) {
+        return changesAnyEvent(frame, this::isExpired);
+    }
+
+    /** Like {@link #coversAnyEvent}, for a copy; see {@link #isExpiredInCopies}. */
+    public boolean changesCopyOf(FrameReader frame) {
+        return changesAnyEvent(frame, this::isExpiredInCopies);
+    }
+
+    private boolean changesAnyEvent(FrameReader frame, Predicate<FrameReader> isExpired) {
         boolean isFound = false;
         if (!isEmpty() && frame.kind().hasEvents()) {
             frame.rewindEvents();
             while (!isFound && frame.nextEvent()) {
                 isFound =
                         (!frame.isErased() && isErased(frame))
-                                || (!frame.isExpired() && isExpired(frame));
+                                || (!frame.isExpired() && isExpired.test(frame));
             }
             frame.rewindEvents();
         }

@@ -50,6 +50,7 @@ final class FetchedEntryTombstoneApplier {
     List<EncodedEntry> apply(HealingDonors.Reply reply) throws IOException {
         List<EncodedEntry> entries = new ArrayList<>();
         for (EncodedEntry entry : reply.entries()) {
+            bucket.trimHorizon().adoptFrom(entry);
             FrameReader frame = entry.reader();
             boolean isErasable = frame.kind().hasEvents() && Tombstone.readFrom(frame) == null;
             if (isErasable) {
@@ -62,8 +63,15 @@ final class FetchedEntryTombstoneApplier {
         return entries;
     }
 
+    /** An erasure is compacted early, so the loaded range may include trims that still deliver. */
+    private boolean isCompacted(FrameReader event) {
+        TombstoneSet pending = bucket.pendingTombstones();
+        return compacted.isExpired(event)
+                && (!pending.isExpired(event) || pending.isExpiredInCopies(event));
+    }
+
     private EncodedEntry apply(EncodedEntry entry, FrameReader frame) {
-        if (SegmentEraser.isAllExpired(frame, compacted::isExpired)) {
+        if (SegmentEraser.isAllExpired(frame, this::isCompacted)) {
             // Compaction will not apply these tombstones again, so healing creates the expired run.
             return EncodedEntry.ofExpiredRange(
                     new LostEntries(
@@ -78,13 +86,13 @@ final class FetchedEntryTombstoneApplier {
                             GoneFramePlanner.lastStreamVersionsOf(frame)));
         }
         TombstoneSet pending = bucket.pendingTombstones();
-        if (!compacted.coversAnyEvent(frame) && !pending.coversAnyEvent(frame)) {
+        if (!compacted.coversAnyEvent(frame) && !pending.changesCopyOf(frame)) {
             return entry;
         }
         return eraser.copyErased(
                 frame,
                 event -> compacted.isErased(event) || pending.isErased(event),
-                event -> compacted.isExpired(event) || pending.isExpired(event));
+                event -> isCompacted(event) || pending.isExpiredInCopies(event));
     }
 
     private void load(long first, long end) throws IOException {
@@ -124,7 +132,7 @@ final class FetchedEntryTombstoneApplier {
                         return false;
                     }
                     Tombstone tombstone =
-                            Tombstone.parse(
+                            Tombstone.parseEffective(
                                     partitionId,
                                     event.streamVersion(),
                                     /* segmentNumber= */ 0,

@@ -169,7 +169,9 @@ public final class HealingEntryDonor {
                     break;
                 }
                 index = frame.logIndex() - 1;
-                entries.add(withoutErased(frame, bucket.pendingTombstones()));
+                entries.add(
+                        bucket.trimHorizon()
+                                .addTo(withoutErased(frame, bucket.pendingTombstones())));
                 bytes += entries.getLast().lengthBytes();
             }
         }
@@ -204,8 +206,8 @@ public final class HealingEntryDonor {
      * the padding of an erased entry.
      */
     private EncodedEntry withoutErased(FrameReader frame, TombstoneSet tombstones) {
-        return frame.kind() == FrameKind.ERASED || tombstones.coversAnyEvent(frame)
-                ? eraser.copyErased(frame, tombstones::isErased, tombstones::isExpired)
+        return frame.kind() == FrameKind.ERASED || tombstones.changesCopyOf(frame)
+                ? eraser.copyErased(frame, tombstones::isErased, tombstones::isExpiredInCopies)
                 : EncodedEntry.copyOf(frame);
     }
 }

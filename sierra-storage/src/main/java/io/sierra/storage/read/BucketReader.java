@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
 public final class BucketReader {
     private static final Logger LOG = LoggerFactory.getLogger(BucketReader.class);
 
+    private final Device device;
     private final DataFileCache files;
     private final BucketIndex index;
     private final TombstoneSet erasures;
@@ -64,6 +65,7 @@ public final class BucketReader {
             TombstoneSet erasures,
             IntFunction<@Nullable String> offlineReason,
             LongConsumer onCorruptFrame) {
+        this.device = device;
         this.files = new DataFileCache(device, mappings, segments);
         this.index = index;
         this.erasures = erasures;
@@ -412,7 +414,7 @@ public final class BucketReader {
     ExpiredRange findLoss(int partitionId, long first, long end) throws IOException {
         try (FrameCursor cursor = cursor()) {
             ScanRange range = ScanRange.ascending(first, end - 1);
-            return LostEventSearch.run(scannerOf(cursor, partitionId, range, end - first));
+            return LostEventSearch.run(scannerOf(cursor, partitionId, range, end - first), device);
         }
     }
 

@@ -155,7 +155,7 @@ public final class ExpiryTombstoneFactory {
         long events = trim.lastVersion() - trim.firstVersion() + 1;
         if (events <= 0
                 || events > MAX_NAMED_EVENTS
-                || DisposableStreams.isDisposable(trim.streamId())) {
+                || DisposableStreams.isDisposablePrefix(trim.streamId().toString())) {
             return Map.of();
         }
         Map<String, Long> names = new HashMap<>();
@@ -212,28 +212,7 @@ public final class ExpiryTombstoneFactory {
                 except,
                 firstSequence,
                 endSequence,
-                TrimTombstoneMetadata.UNKNOWN);
-    }
-
-    /**
-     * Creates a prefix tombstone that also records {@code latestMillis}, the latest timestamp among
-     * the events that it and earlier tombstones for the prefix remove.
-     */
-    public static NewEvent createPrefixExpiry(
-            int partitionId,
-            String prefix,
-            List<String> except,
-            long firstSequence,
-            long endSequence,
-            long latestMillis) {
-        return createPrefixExpiry(
-                partitionId,
-                prefix,
-                except,
-                firstSequence,
-                endSequence,
-                new TrimTombstoneMetadata(
-                        latestMillis, /* previousNumber= */ -1, /* isByAge= */ false));
+                TrimTombstoneMetadata.NONE);
     }
 
     /** Creates a prefix tombstone with optional fields. */

@@ -1,8 +1,13 @@
 package io.sierra.storage.read;
 
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.meta.GapMarkerFile;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Finds the first event in a range of a partition that was lost to corruption, as opposed to
@@ -12,7 +17,7 @@ final class LostEventSearch {
     private LostEventSearch() {}
 
     /** Runs an unused, ascending scanner for one slice; see {@link EventReader#findLoss}. */
-    static ExpiredRange run(PartitionScanner scanner) throws IOException {
+    static ExpiredRange run(PartitionScanner scanner, Device device) throws IOException {
         long end = scanner.range.last() + 1;
         long lost = ExpiredRange.NONE;
         for (int steps = 0;
@@ -27,7 +32,20 @@ final class LostEventSearch {
                 lost = sequence;
             }
         }
-        return new ExpiredRange(scanner.isInRange() ? scanner.number() : end, lost, List.of());
+        long lostMillis =
+                lost == ExpiredRange.NONE ? 0 : timeOfLoss(scanner.cursor.frame(), device);
+        return new ExpiredRange(
+                scanner.isInRange() ? scanner.number() : end, lost, List.of(), lostMillis);
+    }
+
+    /** A repair records its time in the segment's header, and replication in a file. */
+    private static long timeOfLoss(FrameReader marker, Device device) throws IOException {
+        try (DeviceFile file = device.openForReading(marker.segment().dataFile())) {
+            long repairedNanos = SegmentHeader.read(file, marker.segment()).lossAcceptedNanos();
+            return Math.max(
+                    TimeUnit.NANOSECONDS.toMillis(repairedNanos),
+                    GapMarkerFile.readMillis(device, marker.partitionId()));
+        }
     }
 
     private static boolean isOnLoss(PartitionScanner scanner, long sequence) {

@@ -67,7 +67,7 @@ final class TombstoneRangeCache {
                 }
                 FrameReader frame = exists ? cursor.moveToUnlessCompacted(found.location()) : null;
                 TombstoneRanges ranges =
-                        add(frame == null ? null : Tombstone.readFrom(frame), read.ranges);
+                        add(frame == null ? null : Tombstone.readFrom(frame), read.ranges, cursor);
                 MappedPageGuard.throwPendingError();
                 read =
                         new Known(
@@ -84,10 +84,14 @@ final class TombstoneRangeCache {
         return null;
     }
 
-    private TombstoneRanges add(@Nullable Tombstone tombstone, TombstoneRanges before)
+    private TombstoneRanges add(
+            @Nullable Tombstone tombstone, TombstoneRanges before, FrameCursor cursor)
             throws IOException {
         if (tombstone == null) {
             return before;
+        }
+        if (tombstone.expiry() == null && tombstone.firstSequence() == 0) {
+            return before.withErasure(firstSequenceOf(tombstone, cursor), tombstone.lastSequence());
         }
         TombstoneRanges ranges = before.withTombstone(tombstone);
         // The range for a deleted stream's snapshots starts at 0, but most streams have none.
@@ -99,5 +103,20 @@ final class TombstoneRangeCache {
             }
         }
         return ranges;
+    }
+
+    /** Narrows an erasure of trimmed events, whose range starts with the partition. */
+    private long firstSequenceOf(Tombstone erasure, FrameCursor cursor) throws IOException {
+        StreamKey key = StreamKey.of(erasure.streamId(), erasure.partitionId());
+        long version = index.firstStreamVersionFrom(key.high(), key.low(), erasure.firstVersion());
+        FoundEvent found = new FoundEvent();
+        FrameReader frame =
+                version >= 0
+                                && index.lastStreamVersionUpTo(
+                                                key.high(), key.low(), version, found)
+                                        == version
+                        ? cursor.moveToHeader(found.location())
+                        : null;
+        return frame == null ? 0 : frame.firstSequence();
     }
 }

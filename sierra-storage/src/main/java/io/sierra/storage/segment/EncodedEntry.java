@@ -139,6 +139,26 @@ public final class EncodedEntry {
         return (long) LONG.get(frame, FrameLayout.DURABLE_END_OFFSET) == VERSION_CHECK;
     }
 
+    /** Returns true if the entry stands for, or has, an expired event. */
+    public boolean hasExpiredEvent() {
+        return kind == FrameKind.GONE || (kind == FrameKind.ERASED && reader().hasExpiredEvent());
+    }
+
+    /**
+     * Returns a copy with the sender's trim horizon. It is negated and replaces the watermark,
+     * which the receivers of all releases overwrite.
+     */
+    public EncodedEntry withTrimHorizon(long millis) {
+        EncodedEntry copy = new EncodedEntry(frame().clone());
+        LONG.set(copy.frame, FrameLayout.WATERMARK_OFFSET, -millis);
+        return copy;
+    }
+
+    /** Returns the time of {@link #withTrimHorizon}, or 0. */
+    public long trimHorizonMillis() {
+        return Math.max(0, -(long) LONG.get(frame, FrameLayout.WATERMARK_OFFSET));
+    }
+
     /** Returns the frame's bytes, including alignment padding. Callers must not modify them. */
     public byte[] frame() {
         return frame;

@@ -35,13 +35,18 @@ public record TombstoneRanges(
         long first = tombstone.firstSequence();
         long last = tombstone.lastSequence();
         if (tombstone.expiry() == null) {
-            return new TombstoneRanges(trimmed, erased.with(first, last), lastExpired, categories);
+            return withErasure(first, last);
         }
         return new TombstoneRanges(
                 tombstone.coversOnlySystemRecords() ? trimmed : trimmed.with(first, last),
                 erased,
                 Math.max(lastExpired, last),
                 categoriesWith(tombstone));
+    }
+
+    /** Adds an inclusive range of sequences in which events may be erased. */
+    public TombstoneRanges withErasure(long first, long last) {
+        return new TombstoneRanges(trimmed, erased.with(first, last), lastExpired, categories);
     }
 
     /**

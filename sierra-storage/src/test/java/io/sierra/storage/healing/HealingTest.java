@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.bucket.BucketDirectorySwap;
@@ -12,6 +13,8 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.engine.Archiver;
+import io.sierra.storage.erase.DeliveryMark;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.healing.HealingStatus.Problem;
 import io.sierra.storage.healing.HealingStatus.Remedy;
 import io.sierra.storage.io.AtomicFile;
@@ -20,7 +23,11 @@ import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.meta.HistoryIdFile;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.read.EventFieldCopier;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.NewTombstone;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.resources.BulkWritePolicy;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
@@ -37,6 +44,7 @@ import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -615,6 +623,33 @@ final class HealingTest {
         node.compact();
 
         assertHeals();
+    }
+
+    @Test
+    void healing_restoresTheEventsOfADeliverableTrim() throws IOException {
+        appendThree();
+        EventReader reader = node.store.engine().reader();
+        NewEvent policy =
+                ExpiryTombstoneFactory.createPrefixExpiry(1, "", List.of(), 0, reader.watermark(1));
+        cluster.stage(1, Tombstone.partitionKeyOf(1), List.of(DeliveryMark.addTo(policy)));
+        cluster.commit(1);
+        cluster.persistCommits();
+        node.corrupt(0, "second");
+
+        assertHeals();
+
+        List<String> payloads = new ArrayList<>();
+        var _ =
+                node.store.scanPartition(
+                        1,
+                        ScanRange.ascending(0, 2).since(0),
+                        3,
+                        event ->
+                                payloads.add(
+                                        new String(
+                                                EventFieldCopier.payloadOf(event),
+                                                StandardCharsets.UTF_8)));
+        assertThat(payloads).containsExactly("first", "second", "third");
     }
 
     @Test

@@ -171,11 +171,32 @@ final class TrimHistoryTest {
     @Test
     void latestTrimmedTime_includesPrefixTombstonesThatCoverTheStream() throws IOException {
         appendAll(1_000);
-        store(ExpiryTombstoneFactory.createPrefixExpiry(0, "grö", List.of(NAME), 0, 1, 7_000));
-        store(ExpiryTombstoneFactory.createPrefixExpiry(0, "other", List.of(), 0, 1, 8_000));
+        store(
+                ExpiryTombstoneFactory.createPrefixExpiry(
+                        0,
+                        "grö",
+                        List.of(NAME),
+                        0,
+                        1,
+                        new TrimTombstoneMetadata(7_000, -1, /* isByAge= */ false)));
+        store(
+                ExpiryTombstoneFactory.createPrefixExpiry(
+                        0,
+                        "other",
+                        List.of(),
+                        0,
+                        1,
+                        new TrimTombstoneMetadata(8_000, -1, /* isByAge= */ false)));
         assertThat(latestTrimmed()).isEqualTo(TrimTombstoneMetadata.UNKNOWN);
 
-        store(ExpiryTombstoneFactory.createPrefixExpiry(0, "größe-客", List.of(), 0, 1, 1_000));
+        store(
+                ExpiryTombstoneFactory.createPrefixExpiry(
+                        0,
+                        "größe-客",
+                        List.of(),
+                        0,
+                        1,
+                        new TrimTombstoneMetadata(1_000, -1, /* isByAge= */ false)));
         assertThat(latestTrimmed()).isEqualTo(1_000);
     }
 

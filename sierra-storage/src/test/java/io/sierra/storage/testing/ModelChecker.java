@@ -8,6 +8,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.EventStore;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
@@ -23,9 +24,11 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -203,6 +206,33 @@ public final class ModelChecker {
         for (List<StoredEvent> stream : byStream(expected)) {
             checkStream(stream);
         }
+        List<Tombstone> tombstones = model.tombstonesIn(partitionId);
+        if (model.hasExpired(partitionId) && !tombstones.isEmpty()) {
+            checkSince(partitionId, 0);
+            checkSince(partitionId, tombstones.get(tombstones.size() / 2).timeMillis());
+        }
+    }
+
+    /**
+     * A reader with a start receives no event of an earlier trim, no erased contents, and every
+     * event of the trims after the horizon.
+     */
+    private void checkSince(int partitionId, long startMillis) throws IOException {
+        List<StoredEvent> found = new ArrayList<>();
+        ScanRange all = ScanRange.ascending(0, Long.MAX_VALUE).since(startMillis);
+        var _ = store.scanPartition(partitionId, all, Long.MAX_VALUE, into(found));
+        long horizon = store.engine().reader().trimHorizonMillis(partitionId);
+        Set<Long> sequences =
+                found.stream().map(StoredEvent::partitionSequence).collect(Collectors.toSet());
+        requireEqual(
+                found,
+                model.deliverableIn(partitionId, startMillis).stream()
+                        .filter(event -> sequences.contains(event.partitionSequence()))
+                        .toList(),
+                "partition %d since %d".formatted(partitionId, startMillis));
+        assertThat(model.deliverableIn(partitionId, Math.max(startMillis, horizon + 1)))
+                .as("events of partition %d after the horizon %d", partitionId, horizon)
+                .allMatch(event -> sequences.contains(event.partitionSequence()));
     }
 
     private List<StoredEvent> scan(int partitionId) throws IOException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.DeliveryMark;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
@@ -30,8 +31,19 @@ public final class RandomTombstoneGenerator {
         this.model = model;
     }
 
-    /** Returns a tombstone for a non-empty partition, or null if it would remove nothing. */
+    /**
+     * Returns a tombstone for a non-empty partition, or null if it would remove nothing. Most are
+     * deliverable.
+     */
     public @Nullable NewEvent next(EventReader reader, int partitionId) throws IOException {
+        NewEvent trim = nextUnmarked(reader, partitionId);
+        return trim == null || model.eventsIn(partitionId).size() % 4 == 0
+                ? trim
+                : DeliveryMark.addTo(trim);
+    }
+
+    private @Nullable NewEvent nextUnmarked(EventReader reader, int partitionId)
+            throws IOException {
         List<StoredEvent> events = model.eventsIn(partitionId);
         String name = events.get(random.nextInt(events.size())).streamId();
         if (name.startsWith("$") || random.nextInt(8) == 0) {

@@ -12,10 +12,14 @@ import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.erase.DisposableStreams;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstonePayload;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.SegmentHeader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -284,18 +288,34 @@ public final class StoreModel {
             expireBy(tombstone, events);
             return;
         }
+        long first = firstErasedVersion(tombstone, transaction.events().getFirst().payload());
         events.replaceAll(event ->
                 event.streamId().equals(tombstone.streamId().toString())
-                                && tombstone.firstVersion() <= event.streamVersion()
+                                && first <= event.streamVersion()
                                 && event.streamVersion() <= tombstone.lastVersion()
                         ? event.erased()
                         : event);
     }
 
+    /** An erasure also covers the trimmed events that it requested. */
+    private static long firstErasedVersion(Tombstone erasure, byte[] payload) {
+        try {
+            long requested = TombstonePayload.parseFromVersion(payload);
+            return requested < 0 ? erasure.firstVersion() : requested;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private static @Nullable Tombstone tombstoneIn(Transaction transaction) {
         NewEvent first = transaction.events().getFirst();
         return Tombstone.isTombstone(transaction.partitionId(), transaction.key(), first)
-                ? Tombstone.parse(transaction.partitionId(), 0, 0, 0, first.payload())
+                ? Tombstone.parse(
+                        transaction.partitionId(),
+                        0,
+                        0,
+                        transaction.timestampsMillis().getFirst() * 1_000_000,
+                        first.payload())
                 : null;
     }
 
@@ -331,6 +351,24 @@ public final class StoreModel {
         return acknowledged.getOrDefault(partitionId, List.of()).stream()
                 .map(StoreModel::tombstoneIn)
                 .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Returns the events that no trim hides from a reader with the given start. */
+    List<StoredEvent> deliverableIn(int partitionId, long startMillis) {
+        List<Tombstone> hiding =
+                tombstonesIn(partitionId).stream()
+                        .filter(trim -> !trim.isDeliverable() || trim.timeMillis() < startMillis)
+                        .toList();
+        return eventsIn(partitionId).stream()
+                .filter(event ->
+                        !isExpired(event)
+                                || (!DisposableStreams.isDisposable(StreamId.of(event.streamId()))
+                                        && hiding.stream()
+                                                .noneMatch(trim ->
+                                                        trim.firstSequence()
+                                                                        <= event.partitionSequence()
+                                                                && expires(trim, event))))
                 .toList();
     }
 
