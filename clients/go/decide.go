@@ -72,7 +72,7 @@ func Execute[T any](
 	trace := store.captureTrace(ctx)
 	var previous map[selection]*history
 	for attempt := 0; ; attempt++ {
-		tx := &Tx{
+		tx := &Tx{txState: &txState{
 			ctx:       ctx,
 			store:     store,
 			metadata:  options.Metadata,
@@ -81,7 +81,7 @@ func Execute[T any](
 			histories: map[selection]*history{},
 			previous:  previous,
 			versions:  map[string]int64{},
-		}
+		}}
 		outcome, err := runAttempt(tx, options, decision)
 		if refused, ok := err.(refusal); ok {
 			return Outcome[T]{}, refused.error

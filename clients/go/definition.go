@@ -69,6 +69,28 @@ func (d definition) filter() Filter {
 	return Filter{Prefixes: d.Prefixes, Names: d.Names, Version: d.Version}
 }
 
+// feedFilter adds the erased events, and the tombstones that OnDeletion needs. The server accepts ERASURES only with a
+// prefix.
+func (d definition) feedFilter() Filter {
+	filter, added := d.filter(), []string{erasedEventName}
+	if d.OnDeletion {
+		if filter.Erasures = len(filter.Prefixes) > 0; !filter.Erasures {
+			added = append(added, streamErased, streamTrimmed)
+		}
+	}
+	if len(filter.Names) > 0 {
+		filter.Names = sortedSet(slices.Concat(filter.Names, added))
+	}
+	return filter
+}
+
+func (d definition) gapScope() gapScope {
+	if d.OnDeletion {
+		return needsStreams
+	}
+	return needsHistory
+}
+
 func (d definition) encode() string {
 	text, _ := json.Marshal(d) // a definition always has a JSON form
 	return string(text)

@@ -19,6 +19,9 @@ var (
 	// ErrDiverged means that the store no longer has the events that a token has passed. Rebuild from an empty token.
 	ErrDiverged = errors.New("the store has diverged")
 
+	// ErrErasedEvent means that a fold, or a read in a decision, has met an erased event.
+	ErrErasedEvent = errors.New("the event was erased: to accept that, fold with AllowErased(), or use tx.AllowErased()")
+
 	// ErrExpired means that events that a consumer may need were trimmed or lost before the consumer reached them, or
 	// that a read model would omit an erased event.
 	ErrExpired = errors.New("events have expired")

@@ -2,6 +2,7 @@ package sierradb
 
 import (
 	"encoding/json"
+	"fmt"
 	"time"
 )
 
@@ -51,6 +52,12 @@ type record struct {
 	version, partition, sequence int64
 	payload, metadata            string
 	millis                       int64
+}
+
+func (r record) isErased() bool { return r.name == erasedEventName }
+
+func (r record) erasedError() error {
+	return fmt.Errorf("version %d of %s: %w", r.version, r.stream, ErrErasedEvent)
 }
 
 func toEvents(records []record) []Event {

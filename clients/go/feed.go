@@ -2,7 +2,6 @@ package sierradb
 
 import (
 	"context"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -77,12 +76,15 @@ type FollowOptions struct {
 	// Start applies only if the token is empty.
 	Start Start
 
-	// AllowExpired skips the events that expired before the consumer reached them, instead of yielding ErrExpired.
+	// AllowExpiredUntil accepts the gaps up to the time that an ErrExpired names, and no later ones.
+	AllowExpiredUntil time.Time
+
+	// AllowExpired accepts every gap, also in the future.
 	AllowExpired bool
 }
 
 // Follow yields the pages after a token, until an error or the end of the context. The first token is "". An idle store
-// yields empty pages. Follow ends with [ErrExpired] if events of a stream with the filter's prefixes have expired.
+// yields empty pages. Follow begins with the events that exist, and ends with [ErrExpired] before it would miss one.
 func (s *Store) Follow(ctx context.Context, token string, filter Filter) iter.Seq2[*Page, error] {
 	return s.FollowWith(ctx, token, FollowOptions{Filter: filter})
 }
@@ -94,11 +96,8 @@ func (s *Store) FollowWith(ctx context.Context, token string, options FollowOpti
 			yield(nil, err)
 			return
 		}
-		pages := newFeed(s, options)
+		pages := newFeed(s, options, gapPolicy{allowsAll: options.AllowExpired, allowedUntil: options.AllowExpiredUntil})
 		defer pages.close()
-		if token == "" {
-			pages.expiry.since = options.Start.time
-		}
 
 		for position := token; ; {
 			page, err := pages.pageAfter(ctx, position)
@@ -116,22 +115,20 @@ func (s *Store) FollowWith(ctx context.Context, token string, options FollowOpti
 	}
 }
 
-// A feed polls for pages without a group, and fails at the gaps that its options do not allow.
+// A feed polls for pages without a group, and fails at the gaps that its policy does not allow.
 type feed struct {
 	session
-	options FollowOptions
-	expiry  *expiryDetector
-
-	// needsErased reports whether an erased event is a gap. If it is nil, none is.
-	needsErased func(stream, formerName string) bool
-
-	asksForFormerNames bool // from the first erased event on, because the field costs time for each event
+	arguments command // of each poll
+	gaps      gapPolicy
 }
 
-func newFeed(store *Store, options FollowOptions) *feed {
-	options.Filter.Prefixes = slices.Clone(options.Filter.Prefixes)
-	options.Filter.Names = slices.Clone(options.Filter.Names)
-	return &feed{session: session{store: store}, options: options, expiry: newExpiryDetector(store, options.Filter)}
+// newFeed uses only the Start, Filter and Name of the options.
+func newFeed(store *Store, options FollowOptions, gaps gapPolicy) *feed {
+	arguments := slices.Concat(options.Start.arguments, options.Filter.arguments(), recordFields)
+	if options.Name != "" {
+		arguments = append(arguments, "NAME", options.Name)
+	}
+	return &feed{session: session{store: store}, arguments: arguments, gaps: gaps}
 }
 
 // pageAfter waits briefly for events.
@@ -153,68 +150,30 @@ func (f *feed) nextStoredPage(ctx context.Context, token string) (*Page, error) 
 	return page, err
 }
 
+// poll repeats its request without the newer options if a 0.11.0 node rejects them.
 func (f *feed) poll(ctx context.Context, token string, block command) (*Page, error) {
-	fields := recordFields
-	if f.asksForFormerNames {
-		fields = recordFieldsWithFormerName
-	}
-	words := slices.Concat(command{"EFEED", "AFTER", token}, f.options.Start.arguments, f.options.Filter.arguments(), block, fields)
-	if f.options.Name != "" {
-		words = append(words, "NAME", f.options.Name)
-	}
-	replies, err := retryRead(ctx, func() ([]any, error) { return f.send(ctx, words) })
+	words := slices.Concat(command{"EFEED", "AFTER", token}, block, f.arguments)
+	isOldNode := false
+	replies, err := retryRead(ctx, func() ([]any, error) {
+		replies, err := f.send(ctx, slices.Concat(words, command{"SINCE", "FIRST"}, f.gaps.arguments()))
+		if isOldNode = isUnknownOption(err); !isOldNode {
+			return replies, err
+		}
+		plain := f.gaps
+		plain.scope = needsNothingEarlier
+		return f.send(ctx, slices.Concat(words, plain.arguments()))
+	})
 	if err != nil {
-		return nil, err
+		return nil, f.gaps.explain(err)
 	}
 	page, err := decodePage(replies[0])
-	if err != nil || f.options.AllowExpired {
-		return page, err
+	if isOldNode && f.gaps.scope == needsHistory && !f.gaps.allowsAll && slices.ContainsFunc(page.Events, isErased) {
+		return nil, errNeedsUpgrade
 	}
-	if startsAtEnd := token == "" && f.options.Start.isLatest; page.Expired && !startsAtEnd {
-		if err := f.expiry.check(ctx, token, page); err != nil {
-			return nil, err
-		}
-	}
-	if f.needsErased == nil || !slices.ContainsFunc(page.Events, isErased) {
-		return page, nil
-	}
-	if !f.asksForFormerNames {
-		f.asksForFormerNames = true
-		return f.poll(ctx, token, block)
-	}
-	return page, f.checkErased(page, replies[0])
+	return page, err
 }
 
-func isErased(event Event) bool {
-	return event.Name == erasedEventName && isApplicationStream(event.Stream)
-}
-
-func (f *feed) checkErased(page *Page, reply any) error {
-	var d decoder
-	for i, event := range page.Events {
-		if !isErased(event) {
-			continue
-		}
-		if name := d.formerName(d.array(d.field(reply, "events"))[i]); f.needsErased(event.Stream, name) {
-			return erasedEventError{event: event, formerName: name}
-		}
-	}
-	return d.err
-}
-
-// An erasedEventError means that a read model would omit an erased event.
-type erasedEventError struct {
-	event      Event
-	formerName string
-}
-
-func (e erasedEventError) Unwrap() error { return ErrExpired }
-
-func (e erasedEventError) Error() string {
-	return fmt.Sprintf("the erased event %s, version %d of %s, would be omitted: "+
-		"set OnDeletion in Project and raise the filter's Version, or set AllowExpired",
-		e.formerName, e.event.Version, e.event.Stream)
-}
+func isErased(event Event) bool { return event.Name == erasedEventName }
 
 // pollPage repeats a worker's poll until it returns a page or ctx ends.
 func pollPage(ctx context.Context, send func() ([]any, error)) (*Page, error) {

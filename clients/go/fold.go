@@ -10,12 +10,13 @@ import (
 
 const defaultSnapshotInterval = 1000
 
-// A FoldOption is [Snapshots] or [AllowTrimmed].
+// A FoldOption is [Snapshots], [AllowTrimmed] or [AllowErased].
 type FoldOption interface{ applyTo(*foldSettings) }
 
 type foldSettings struct {
 	snapshots    *Snapshots
 	allowTrimmed bool
+	allowErased  bool
 }
 
 // Snapshots makes a fold cache its state in the stream <stream>~, and continue from the newest snapshot. The result
@@ -25,7 +26,7 @@ type foldSettings struct {
 // The fold rejects a state type with unexported fields, and returns the state as read back from JSON. A state that does
 // not read back equal is returned unconverted, and is not stored.
 //
-// Folds share snapshots if they have the same Name, Version and initial state.
+// Folds share snapshots if they have the same Name, Version and initial state, and agree on [AllowErased].
 type Snapshots struct {
 	// Name identifies the fold, and is required. Include each parameter that the evolve function captures.
 	Name string
@@ -57,12 +58,19 @@ type allowTrimmed struct{}
 
 func (allowTrimmed) applyTo(settings *foldSettings) { settings.allowTrimmed = true }
 
+// AllowErased makes a fold accept erased events, which have the name $erased and no contents.
+func AllowErased() FoldOption { return allowErased{} }
+
+type allowErased struct{}
+
+func (allowErased) applyTo(settings *foldSettings) { settings.allowErased = true }
+
 // Fold applies the events of [Tx.Read] to an initial state, and returns the final state. It holds only one page of
 // events in memory. The decision runs again if the stream changes.
 //
-// Fold calls initial once, which must return a new state. The function evolve returns the next state, may modify its
-// argument, and also receives erased events. Fold returns the first error of evolve, or [ErrTrimmed] if the stream lacks
-// its oldest events.
+// Fold calls initial once, which must return a new state. The function evolve returns the next state, and may modify its
+// argument. Fold returns the first error of evolve, [ErrTrimmed] if the stream lacks its oldest events, or
+// [ErrErasedEvent] at an erased event.
 func Fold[S any](
 	tx *Tx, stream string, initial func() S, evolve func(S, Event) (S, error), options ...FoldOption,
 ) (S, error) {
@@ -76,6 +84,7 @@ func Fold[S any](
 	if err != nil {
 		return none, err
 	}
+	f.allowErased = f.allowErased || tx.allowsErased
 
 	err = f.run(tx.ctx)
 	if r := f.replay; r != nil && r.history.scanned {
@@ -185,7 +194,7 @@ func (f *fold[S]) runWithSnapshots(ctx context.Context) (*snapshotCache[S], erro
 		return nil, f.replayAll(ctx)
 	}
 
-	cache, err := openSnapshots(f.store, head, f.state, *f.snapshots)
+	cache, err := openSnapshots(f.store, head, f.state, f.foldSettings)
 	var base *snapshot[S]
 	if err == nil {
 		base, err = cache.find(ctx)
@@ -216,7 +225,7 @@ func (f *fold[S]) runCached(ctx context.Context, cache *snapshotCache[S], base *
 func (f *fold[S]) isSnapshotDue(head *history) bool {
 	last := f.replay.last
 	return f.applied >= f.snapshots.Every && f.replay.isComplete() &&
-		*last == head.records[0] && last.name != erasedEventName
+		*last == head.records[0] && !last.isErased()
 }
 
 // resume applies the events after a snapshot. It leaves the state unchanged if it returns errStaleSnapshot.
@@ -229,7 +238,7 @@ func (f *fold[S]) resume(ctx context.Context, cache *snapshotCache[S], base *sna
 			return f.apply(r)
 		case r.version != base.LastVersion || r.id != base.LastEventID:
 			return errStaleSnapshot
-		case r.name == erasedEventName:
+		case r.isErased():
 			erasing, cancel := withSnapshotTimeout(ctx)
 			defer cancel()
 			cache.erase(erasing, base.version)
@@ -255,6 +264,9 @@ func (f *fold[S]) replayAll(ctx context.Context) error {
 }
 
 func (f *fold[S]) apply(r record) (err error) {
+	if r.isErased() && !f.allowErased {
+		return r.erasedError()
+	}
 	f.applied++
 	f.state, err = f.evolve(f.state, r.event())
 	return err

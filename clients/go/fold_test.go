@@ -29,8 +29,10 @@ func (f fixture) fold(options ...FoldOption) (map[int64]string, error) {
 	return FoldStore(f.ctx, f.Store, f.stream, noneSeen, collect, options...)
 }
 
-func (f fixture) replayed() (map[int64]string, error) {
-	return Decide(f.ctx, f.Store, func(tx *Tx) (map[int64]string, error) { return collectAll(tx.Read(f.stream)) })
+func (f fixture) replayed(view func(*Tx) *Tx) (map[int64]string, error) {
+	return Decide(f.ctx, f.Store, func(tx *Tx) (map[int64]string, error) {
+		return collectAll(view(tx).Read(f.stream))
+	})
 }
 
 func collectAll(events []Event, err error) (map[int64]string, error) {
@@ -45,9 +47,9 @@ func collectAll(events []Event, err error) (map[int64]string, error) {
 }
 
 // countCalls returns the length of the stream, and the number of events that the fold has applied.
-func (f fixture) countCalls(initial int, snapshots Snapshots) [2]int {
+func (f fixture) countCalls(initial int, options ...FoldOption) [2]int {
 	var c callCounter
-	return [2]int{must(FoldStore(f.ctx, f.Store, f.stream, func() int { return initial }, c.evolve, snapshots)), int(c)}
+	return [2]int{must(FoldStore(f.ctx, f.Store, f.stream, func() int { return initial }, c.evolve, options...)), int(c)}
 }
 
 type callCounter int
@@ -119,13 +121,14 @@ func TestServerFoldEqualsAFullReplay(t *testing.T) {
 				must(f.Append(f.ctx, f.stream, Any, slices.Repeat([]NewEvent{{Name: "Added", Data: step}}, 1+random.IntN(3))...))
 			}
 			snapshots := Snapshots{Name: "test", Every: 1 + random.IntN(4), Version: version}
-			want, wantErr := f.replayed()
+			view := []func(*Tx) *Tx{func(tx *Tx) *Tx { return tx }, (*Tx).AllowErased}[step%2]
+			want, wantErr := f.replayed(view)
 			got, err := Decide(f.ctx, f.Store, func(tx *Tx) (map[int64]string, error) {
-				return Fold(tx, f.stream, noneSeen, collect, snapshots)
+				return Fold(view(tx), f.stream, noneSeen, collect, snapshots)
 			})
 			equal(t, got, want)
 			equal(t, err, wantErr)
-			equal(t, must(f.fold(snapshots, AllowTrimmed())), must(collectAll(f.ReadRemaining(f.ctx, f.stream))))
+			equal(t, must(f.fold(snapshots, AllowTrimmed(), AllowErased())), must(collectAll(f.ReadRemaining(f.ctx, f.stream))))
 			if t.Failed() {
 				t.Fatalf("seed %d, step %d", seed, step)
 			}
@@ -147,7 +150,7 @@ func TestServerFoldStoresASnapshotAfterItsInterval(t *testing.T) {
 	equal(t, f.snapshotNames(), "Snapshot")
 
 	must(f.Erase(f.ctx, f.stream))
-	equal(t, f.countCalls(0, everyThree), [2]int{5, 5})
+	equal(t, f.countCalls(0, everyThree, AllowErased()), [2]int{5, 5})
 	equal(t, f.snapshotNames(), "$erased")
 }
 
@@ -158,19 +161,20 @@ func TestServerFoldIgnoresForeignSnapshots(t *testing.T) {
 	own := must(f.Read(f.ctx, f.stream+"~"))[0]
 	var label snapshotLabel
 	errorIs(t, own.DecodeMetadata(&label), nil)
-	equal(t, label, snapshotLabel{"go/test", 1, string(fingerprintOf([]byte("0"))), 2, must(f.Read(f.ctx, f.stream))[2].ID})
+	equal(t, label, snapshotLabel{"go/test", 1, string(fingerprintOf([]byte("0"))), new(false), 2, must(f.Read(f.ctx, f.stream))[2].ID})
 	add := func(payload string, metadata any) {
 		must(f.Append(f.ctx, f.stream+"~", Any, NewEvent{Name: "Snapshot", Data: []byte(payload), Metadata: metadata}))
 	}
 
 	add("99", map[string]int{"stream_version": 2})
 	add("unreadable", label)
-	add("99", snapshotLabel{"go-0123456789abcdef", 1, "", 2, label.LastEventID}) // without a name
-	add("99", snapshotLabel{"python/test", 1, label.FoldInitial, 2, label.LastEventID})
+	add("99", snapshotLabel{"go-0123456789abcdef", 1, "", new(false), 2, label.LastEventID}) // without a name
+	add("99", snapshotLabel{"python/test", 1, label.FoldInitial, new(false), 2, label.LastEventID})
 	add("99", []byte{0xff})
-	add("99", snapshotLabel{label.Fold, 1, label.FoldInitial, 3, label.LastEventID})
+	add("99", snapshotLabel{label.Fold, 1, label.FoldInitial, nil, 2, label.LastEventID}) // may hide erased events
+	add("99", snapshotLabel{label.Fold, 1, label.FoldInitial, new(false), 3, label.LastEventID})
 	equal(t, f.countCalls(0, everyThree), [2]int{3, 0})
-	add("99", snapshotLabel{label.Fold, 1, label.FoldInitial, 2, newUUID()}) // as after a restore
+	add("99", snapshotLabel{label.Fold, 1, label.FoldInitial, new(false), 2, newUUID()}) // as after a restore
 	equal(t, f.countCalls(0, everyThree), [2]int{3, 3})
 	for range maxSnapshotsExamined {
 		equal(t, f.countCalls(0, everyThree), [2]int{3, 0})
@@ -184,7 +188,7 @@ func TestServerNoSnapshotSurvivesARacingErasure(t *testing.T) {
 		f := newFixture(t)
 		f.stream = newUUID()
 		f.fill(3)
-		must(f.intercepted(t, before(moment, func() { must(f.Erase(f.ctx, f.stream)) })).fold(everyThree))
+		must(f.intercepted(t, before(moment, func() { must(f.Erase(f.ctx, f.stream)) })).fold(everyThree, AllowErased()))
 		equal(t, must(f.Read(f.ctx, f.stream))[0].Name, erasedEventName)
 		if names := f.snapshotNames(); strings.Contains(names, "Snapshot") {
 			t.Errorf("an erasure before %q has left %s", moment, names)
@@ -231,13 +235,13 @@ func TestServerSnapshotWithALostReplyIsCheckedAfterTheCallHasEnded(t *testing.T)
 func TestServerFoldErasesASnapshotOfErasedEvents(t *testing.T) {
 	f := newFixture(t)
 	f.fill(3)
-	must(f.fold(everyThree))
+	must(f.fold(everyThree, AllowErased()))
 	key := optionalField(must(f.query(f.ctx, command{"ESCAN", f.stream, 0, 0, "CONSISTENT"}))[0], "partition_key")
 	reply := must(f.query(f.ctx, command{"ESCAN", f.stream + "~", "-", "+", "PARTITION_KEY", key, "FIELDS", 2, "payload", "metadata"}))
 	snapshot := optionalField(reply[0], "events").([]any)[0].([]any)
 	f.call("EERASE", f.stream, 1, 2)
 	f.call("EAPPEND", f.stream+"~", "Snapshot", "PAYLOAD", snapshot[0], "METADATA", snapshot[1], "PARTITION_KEY", key)
-	equal(t, must(f.fold(everyThree)), must(f.replayed()))
+	equal(t, must(f.fold(everyThree, AllowErased())), must(f.replayed((*Tx).AllowErased)))
 	equal(t, f.snapshotNames(), "$erased $erased")
 }
 

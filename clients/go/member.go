@@ -74,13 +74,10 @@ func (m *member) leave(ctx context.Context, last settlement) {
 
 // poll settles the previous page and asks for the next.
 func (m *member) poll(ctx context.Context, previous settlement) ([]any, error) {
-	words := m.pollCommand(previous)
-	if !m.options.AllowExpired {
-		words = append(words, "COMPLETE")
-	}
-	replies, err := m.send(ctx, words)
-	if errors.Is(err, ErrExpired) {
-		return nil, fmt.Errorf("group %s: %w; %s", m.group.name, err, expiryAdvice)
+	gaps := gapPolicy{allowsAll: m.options.AllowExpired, allowedUntil: m.options.AllowExpiredUntil}
+	replies, err := m.send(ctx, slices.Concat(m.pollCommand(previous), gaps.arguments()))
+	if err = gaps.explain(err); errors.Is(err, ErrExpired) {
+		return nil, fmt.Errorf("group %s: %w", m.group.name, err)
 	}
 	return replies, err
 }

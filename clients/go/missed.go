@@ -22,7 +22,7 @@ type missedScan struct {
 	reached feedPositions
 }
 
-func newMissedSearch(store *Store, recorded *definition, wanted definition, allowExpired bool) *missedSearch {
+func newMissedSearch(store *Store, recorded *definition, wanted definition, gaps gapPolicy) *missedSearch {
 	s := &missedSearch{recorded: recorded, wanted: wanted.filter(), first: map[int64]Event{}}
 	if recorded == nil {
 		return s
@@ -35,11 +35,7 @@ func newMissedSearch(store *Store, recorded *definition, wanted definition, allo
 		if !slices.Contains(prefixes, "") {
 			filter.Prefixes = prefixes
 		}
-		f := newFeed(store, FollowOptions{Filter: filter, AllowExpired: allowExpired})
-		if !wanted.OnDeletion {
-			f.needsErased = s.isAdded
-		}
-		s.scans = append(s.scans, &missedScan{feed: f})
+		s.scans = append(s.scans, &missedScan{feed: newFeed(store, FollowOptions{Filter: filter}, gaps)})
 	}
 	keptNames := slices.DeleteFunc(slices.Clone(wanted.Names), func(name string) bool {
 		return !slices.Contains(recorded.Names, name)

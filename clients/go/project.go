@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 )
 
@@ -33,12 +32,14 @@ type ProjectOptions struct {
 	Tables []string
 
 	// OnDeletion receives the tombstones StreamErased and StreamTrimmed of the streams with the filter's prefixes. With
-	// this handler, erased events are no error. Adding or removing the handler changes the filter. Without prefixes,
-	// the user must be allowed to read the stream $erased.
+	// this handler, erased events and deleted streams are no gap. Adding or removing the handler changes the filter.
+	// Without prefixes, the user must be allowed to read the stream $erased.
 	OnDeletion ProjectHandler
 
-	// AllowExpired skips the events that expired or were erased before the read model reached them, instead of
-	// returning ErrExpired.
+	// AllowExpiredUntil accepts the gaps up to the time that an ErrExpired names, and no later ones.
+	AllowExpiredUntil time.Time
+
+	// AllowExpired accepts every gap, also in the future.
 	AllowExpired bool
 
 	// UntilCaughtUp makes Project return once the read model has reached the end of the feed. If the context ends
@@ -46,26 +47,13 @@ type ProjectOptions struct {
 	UntilCaughtUp bool
 }
 
-// feedFilter adds the erased events, and the tombstones that OnDeletion needs. The server accepts ERASURES only with a
-// prefix.
-func (o ProjectOptions) feedFilter() Filter {
-	filter, added := o.Filter, []string{erasedEventName}
-	if o.OnDeletion != nil {
-		if filter.Erasures = len(filter.Prefixes) > 0; !filter.Erasures {
-			added = append(added, streamErased, streamTrimmed)
-		}
-	}
-	filter.Names = sortedSet(slices.Concat(filter.Names, added))
-	return filter
-}
-
 // Project keeps a read model in SQLite or PostgreSQL up to date, and returns nil when the context ends. It commits each
 // page of events together with a checkpoint in the table sierradb_read_models, which it creates beside the read model's
 // tables if necessary. Any number of instances can run with the same name, and each event is applied once.
 //
 // Project returns a [ProjectionError] if a table is missing, has rows without a checkpoint, or has been emptied. It
-// returns [ErrMissedEvents] if a wider filter selects events that the checkpoint has passed, and [ErrExpired] at an
-// expired or erased event.
+// returns [ErrMissedEvents] if a wider filter selects events that the checkpoint has passed, and [ErrExpired] if the
+// read model would lack an expired or erased event.
 //
 // An instance with a higher Version in its filter supersedes the other instances. A superseded instance logs a warning
 // and waits for the end of its context, or returns [ErrSuperseded] with UntilCaughtUp.
@@ -92,17 +80,16 @@ func (s *Store) Project(
 	}
 	pool := openPool(db)
 	defer pool.close()
+	d := definition{OnDeletion: options.OnDeletion != nil}.withFilter(options.Filter)
+	gaps := gapPolicy{scope: d.gapScope(), allowsAll: options.AllowExpired, allowedUntil: options.AllowExpiredUntil}
 	p := &projection{
 		handling:   ctx,
 		options:    options,
 		handler:    handler,
-		definition: definition{OnDeletion: options.OnDeletion != nil}.withFilter(options.Filter),
-		feed:       newFeed(s, FollowOptions{Name: name, Filter: options.feedFilter(), AllowExpired: options.AllowExpired}),
+		definition: d,
+		feed:       newFeed(s, FollowOptions{Name: name, Filter: d.feedFilter()}, gaps),
 		checkpoint: checkpoint{pool: pool, name: name, tableNames: options.Tables},
 		retries:    databaseRetries{readModel: name},
-	}
-	if options.OnDeletion == nil {
-		p.feed.needsErased = options.Filter.selects
 	}
 	running, cancel := withEndOf(ctx, s.lifetime)
 	defer cancel()
@@ -245,7 +232,7 @@ func (p *projection) poll(
 		return nil, errIncompletePage
 	case "":
 		p.logStart(ctx)
-		token = ""
+		token = startSuffixOf(token)
 	default:
 		p.noteProgress()
 	}

@@ -33,7 +33,7 @@ func (p *projection) requireDeletions(ctx context.Context) error {
 	if p.options.OnDeletion == nil || len(p.options.Filter.Prefixes) > 0 {
 		return nil
 	}
-	_, err := p.feed.store.query(ctx, command{"ESCAN", tombstoneStream, "+", "-", "PARTITION_KEY", tombstoneKey(0), "COUNT", 1})
+	_, err := p.feed.store.query(ctx, command{"ESCAN", tombstoneStream, "+", "-", "PARTITION_KEY", tombstoneKey, "COUNT", 1})
 	switch {
 	case !hasCode(err, "NOPERM"):
 		return err
@@ -140,7 +140,7 @@ func (p *projection) checkTables(ctx context.Context) error {
 func (p *projection) takeOver(ctx context.Context, stored storedToken) error {
 	recorded := stored.definition()
 	if p.search == nil || !sameDefinition(p.search.recorded, recorded) {
-		p.search = newMissedSearch(p.feed.store, recorded, p.definition, p.options.AllowExpired)
+		p.search = newMissedSearch(p.feed.store, recorded, p.definition, p.feed.gaps)
 	}
 	defer p.search.close()
 	if err := p.search.upTo(ctx, stored.token); err != nil {

@@ -45,7 +45,7 @@ func (f fingerprint) matches(content []byte) bool { return f == "" || f == finge
 
 // readReceipt returns the outcome of an earlier request, or the zero outcome if the key is new or its receipt has expired.
 func readReceipt[T any](tx *Tx, options ExecuteOptions) (Outcome[T], error) {
-	events, err := tx.readRemaining(selection{stream: options.Key, last: 1})
+	events, err := tx.AllowErased().readRemaining(selection{stream: options.Key, last: 1})
 	if err != nil || len(events) == 0 {
 		return Outcome[T]{}, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"time"
 )
 
 // A ClearFunc empties the tables of a read model. Like a [ProjectHandler], it must make all changes through the
@@ -20,7 +21,10 @@ type ResetOptions struct {
 	// The zero value keeps the recorded filter.
 	Filter Filter
 
-	// AllowExpired clears the read model even if the rebuild will lack expired or erased events.
+	// AllowExpiredUntil accepts the gaps up to the time that an ErrExpired names. Project then needs the same time.
+	AllowExpiredUntil time.Time
+
+	// AllowExpired clears the read model without checking for gaps.
 	AllowExpired bool
 }
 
@@ -31,7 +35,7 @@ func (o ResetOptions) hasFilter() bool {
 // Reset calls clear and rewinds the checkpoint of a read model, in one transaction. Running instances of
 // [Store.Project] then start from the first event. The checkpoint keeps its filter version.
 //
-// Reset first reads the filter's whole history, and returns [ErrExpired] without calling clear if the rebuild would lack
+// Reset first checks the filter's whole history, and returns [ErrExpired] without calling clear if the rebuild would lack
 // events. It also fails if the database has no checkpoint with this name. It retries the same failures as Project, and
 // returns a [RetryTimeoutError] if the context ends first.
 func (s *Store) Reset(ctx context.Context, name string, db *sql.DB, clear ClearFunc) error {
@@ -74,6 +78,7 @@ type reset struct {
 	clear      ClearFunc
 
 	checked          *definition // whose history has no gaps
+	start            string      // the suffix with the check's time, so that the rebuild receives the events of later trims
 	mayHaveCommitted bool
 }
 
@@ -132,18 +137,17 @@ func (r *reset) definitionAfter(stored storedToken) (definition, error) {
 	return target.withFilter(r.options.Filter), nil
 }
 
-// checkHistory asks only for erased events, because the server reports expired events whatever the names are.
 func (r *reset) checkHistory(ctx context.Context, target definition) error {
-	history := newFeed(r.store, FollowOptions{Filter: Filter{Prefixes: target.Prefixes, Names: []string{erasedEventName}}})
+	gaps := gapPolicy{scope: target.gapScope(), allowedUntil: r.options.AllowExpiredUntil}
+	history := newFeed(r.store, FollowOptions{Filter: target.feedFilter()}, gaps)
+	history.arguments = append(history.arguments, "DRYRUN")
 	defer history.close()
-	if !target.OnDeletion {
-		history.needsErased = target.filter().selects
-	}
 	for page := new(Page); !page.CaughtUp; {
 		var err error
 		if page, err = history.nextStoredPage(ctx, page.Token); err != nil {
 			return r.explainFailedCheck(target, err)
 		}
+		r.start = startSuffixOf(page.Token)
 	}
 	return nil
 }
@@ -161,7 +165,7 @@ func (r *reset) explainFailedCheck(target definition, err error) error {
 }
 
 func (r *reset) rewind(ctx context.Context, t *checkpointTx, seen storedToken, target definition) error {
-	rewound := withVersion("", target.Version)
+	rewound := withVersion("", target.Version) + r.start
 	current, err := r.lock(t, seen, rewound)
 	if err != nil {
 		return err

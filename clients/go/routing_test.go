@@ -111,7 +111,7 @@ func TestRequestsOfOnePartitionGoToItsLeader(t *testing.T) {
 }
 
 func TestExplicitKeyChoosesThePartition(t *testing.T) {
-	equal(t, routeToKey(tombstoneKey(1000)).partition(1024), 1000)
+	equal(t, routeToKey("65726173-6564-8000-80fa-000000000000").partition(1024), 1000)
 	equal(t, routeToKey("malformed").partition(1024), 0)
 }
 

@@ -118,7 +118,7 @@ func TestServerConflictsReadOnlyNewEvents(t *testing.T) {
 	var seen [][]int64
 	must(Decide(f.ctx, tap.connect(t, must(redis.ParseURL(f.url))), func(tx *Tx) (int, error) {
 		tap.writes = nil
-		events := must(tx.Read(f.stream))
+		events := must(tx.AllowErased().Read(f.stream))
 		seen = append(seen, versionsOf(events))
 		switch len(seen) {
 		case 1:

@@ -30,6 +30,7 @@ type snapshotLabel struct {
 	Fold        string `json:"fold"`
 	FoldVersion int    `json:"fold_version"`
 	FoldInitial string `json:"fold_initial"`
+	AllowErased *bool  `json:"allow_erased"` // a snapshot hides the erased events that it covers
 	LastVersion int64  `json:"last_version"`
 	LastEventID string `json:"last_event_id"`
 }
@@ -49,7 +50,7 @@ func isSnapshot(event Event) bool {
 func unmaskSnapshots(page *Page, reply any) error {
 	var d decoder
 	for i, event := range page.Events {
-		if event.Name != erasedEventName {
+		if !isErased(event) {
 			continue
 		}
 		event.Name = d.formerName(d.array(d.field(reply, "events"))[i])
@@ -70,16 +71,17 @@ type snapshotCache[S any] struct {
 	newest int64         // the version of the newest event that find has seen in the stream of snapshots
 }
 
-func openSnapshots[S any](store *Store, head *history, initial S, settings Snapshots) (*snapshotCache[S], error) {
+func openSnapshots[S any](store *Store, head *history, initial S, settings foldSettings) (*snapshotCache[S], error) {
 	// If JSON loses a part of the initial state, the hash cannot tell two folds apart.
 	encoded, _, err := roundTripState(initial)
 	if err != nil {
 		return nil, fmt.Errorf("the initial state: %w", err)
 	}
 	label := snapshotLabel{
-		Fold:        foldLanguage + "/" + settings.Name,
-		FoldVersion: settings.Version,
+		Fold:        foldLanguage + "/" + settings.snapshots.Name,
+		FoldVersion: settings.snapshots.Version,
 		FoldInitial: fmt.Sprintf("%x", sha256.Sum256(encoded)),
+		AllowErased: &settings.allowErased,
 		LastVersion: head.version,
 		LastEventID: head.records[0].id,
 	}
@@ -134,7 +136,7 @@ func (c *snapshotCache[S]) parse(r record) *snapshot[S] {
 		return nil
 	}
 	isOwn := label.Fold == c.label.Fold && label.FoldVersion == c.label.FoldVersion &&
-		label.FoldInitial == c.label.FoldInitial
+		label.FoldInitial == c.label.FoldInitial && label.AllowErased != nil && *label.AllowErased == *c.label.AllowErased
 	if !isOwn || label.LastVersion < c.head.life.begins || label.LastVersion > c.head.version {
 		return nil
 	}

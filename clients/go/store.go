@@ -171,7 +171,7 @@ func (s *Store) read(ctx context.Context, wanted selection) ([]Event, error) {
 	return toEvents(h.records), nil
 }
 
-// Erase permanently erases the contents of a stream's events and snapshots, and returns the number of events.
+// Erase permanently erases the contents of a stream's events, snapshots and receipts, and returns the number of events.
 func (s *Store) Erase(ctx context.Context, stream string) (int64, error) {
 	// With an id, a retry erases no event that was appended after the first attempt.
 	reply, err := s.write(ctx, routeToStreams(stream), command{"EERASE", stream, "-", "+", "EVENT_ID", newUUID()})

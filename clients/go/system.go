@@ -9,7 +9,9 @@ const (
 	tombstoneStream = "$erased"
 	deadlinePrefix  = "$deadline-"
 	snapshotSuffix  = "~"
-	receiptPrefix   = "request:"
+
+	// tombstoneKey is the partition key of the tombstones in partition 0.
+	tombstoneKey = "65726173-6564-8000-8000-000000000000"
 
 	streamErased  = "StreamErased"
 	streamTrimmed = "StreamTrimmed"
@@ -45,4 +47,13 @@ func isApplicationEvent(event Event) bool {
 		!strings.HasSuffix(event.Stream, snapshotSuffix) &&
 		!slices.Contains(systemRecordsOf(event.Stream), event.Name) &&
 		!isReceipt(event)
+}
+
+// isDeletion reports whether an event is the tombstone of an application's stream that a filter selects.
+func isDeletion(event Event, filter Filter) bool {
+	if event.Stream != tombstoneStream || (event.Name != streamErased && event.Name != streamTrimmed) {
+		return false
+	}
+	var deleted struct{ Stream string }
+	return event.Decode(&deleted) == nil && isApplicationStream(deleted.Stream) && filter.selectsStream(deleted.Stream)
 }

@@ -16,9 +16,22 @@ const (
 
 var errMalformedToken = errors.New("the token is malformed, or from a newer release")
 
-// positionOf returns a stored token without its filter version. The position is empty before the first event.
+// startSuffixOf returns the end of a token that holds the consumer's start, such as @1700000000000, or "".
+func startSuffixOf(token string) string {
+	if at := strings.LastIndexByte(token, '@'); at >= 0 {
+		return token[at:]
+	}
+	return ""
+}
+
+func splitToken(token string) (position, filterVersion string) {
+	position, filterVersion, _ = strings.Cut(strings.TrimSuffix(token, startSuffixOf(token)), ".")
+	return position, filterVersion
+}
+
+// positionOf returns a stored token without its filter version and start. The position is empty before the first event.
 func positionOf(token string) string {
-	position, _, _ := strings.Cut(token, ".")
+	position, _ := splitToken(token)
 	return position
 }
 
@@ -26,7 +39,7 @@ func hasPosition(token string) bool { return positionOf(token) != "" }
 
 // filterVersionOf returns 0 for a token without a valid version. The server rejects an invalid version.
 func filterVersionOf(token string) int {
-	_, suffix, _ := strings.Cut(token, ".")
+	_, suffix := splitToken(token)
 	version, _ := strconv.Atoi(suffix)
 	return max(version, 0)
 }

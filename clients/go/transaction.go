@@ -14,6 +14,12 @@ import (
 //
 // After the decision has returned, a read returns [ErrTxDone], and a write panics with that error.
 type Tx struct {
+	*txState
+	allowsErased bool
+}
+
+// txState is shared by a Tx and its views.
+type txState struct {
 	ctx      context.Context
 	store    *Store
 	metadata any // the default of each event
@@ -40,8 +46,14 @@ type observation struct {
 	key     string // the partition key, if known
 }
 
+// AllowErased returns a view of the transaction whose reads and folds accept erased events, which have the name $erased
+// and no contents:
+//
+//	events, err := tx.AllowErased().Read(stream)
+func (tx *Tx) AllowErased() *Tx { return &Tx{txState: tx.txState, allowsErased: true} }
+
 // Read returns the stored events, without this attempt's appends. The decision runs again if the stream changes. Read
-// returns [ErrTrimmed] if the stream lacks its oldest events.
+// returns [ErrTrimmed] if the stream lacks its oldest events, and [ErrErasedEvent] at an erased event.
 func (tx *Tx) Read(stream string) ([]Event, error) {
 	return tx.readComplete(selection{stream: stream})
 }
@@ -82,31 +94,40 @@ func (tx *Tx) ReadMany(streams ...string) ([][]Event, error) {
 	}
 	events := make([][]Event, len(streams))
 	for i, wanted := range selections {
-		h := tx.histories[wanted]
-		if err := h.checkComplete(); err != nil {
+		var err error
+		if events[i], err = tx.completeEventsOf(tx.histories[wanted]); err != nil {
 			return nil, err
 		}
-		events[i] = toEvents(h.records)
 	}
 	return events, nil
 }
 
 func (tx *Tx) readComplete(wanted selection) ([]Event, error) {
-	events, err := tx.readRemaining(wanted)
-	if err != nil {
+	if err := tx.load(wanted); err != nil {
 		return nil, err
 	}
-	if err := tx.histories[wanted].checkComplete(); err != nil {
-		return nil, err
-	}
-	return events, nil
+	return tx.completeEventsOf(tx.histories[wanted])
 }
 
 func (tx *Tx) readRemaining(wanted selection) ([]Event, error) {
 	if err := tx.load(wanted); err != nil {
 		return nil, err
 	}
-	return toEvents(tx.histories[wanted].records), nil
+	return tx.remainingEventsOf(tx.histories[wanted])
+}
+
+func (tx *Tx) completeEventsOf(h *history) ([]Event, error) {
+	if err := h.checkComplete(); err != nil {
+		return nil, err
+	}
+	return tx.remainingEventsOf(h)
+}
+
+func (tx *Tx) remainingEventsOf(h *history) ([]Event, error) {
+	if i := slices.IndexFunc(h.records, record.isErased); i >= 0 && !tx.allowsErased {
+		return nil, h.records[i].erasedError()
+	}
+	return toEvents(h.records), nil
 }
 
 // load updates the selections in tx.histories, and makes the decision depend on their streams.

@@ -18,18 +18,14 @@ const (
 )
 
 // Start is the position at which a new consumer group or follower starts. The zero value is the first event.
-type Start struct {
-	arguments command
-	isLatest  bool
-	time      time.Time
-}
+type Start struct{ arguments command }
 
 // FromLatest starts after the events that exist at the first poll.
-func FromLatest() Start { return Start{arguments: command{"FROM", "LATEST"}, isLatest: true} }
+func FromLatest() Start { return Start{arguments: command{"FROM", "LATEST"}} }
 
 // FromTime starts at each partition's first event at or after a time.
 func FromTime(t time.Time) Start {
-	return Start{arguments: command{"FROM", "TIME", t.UTC().Format(time.RFC3339Nano)}, time: t}
+	return Start{arguments: command{"FROM", "TIME", t.UTC().Format(time.RFC3339Nano)}}
 }
 
 // WorkOptions holds the optional settings of [Store.WorkWith].
@@ -43,7 +39,10 @@ type WorkOptions struct {
 	// Start applies only if this worker creates the group.
 	Start Start
 
-	// AllowExpired skips the events that expired before the group reached them, instead of returning ErrExpired.
+	// AllowExpiredUntil accepts the gaps up to the time that an ErrExpired names, and no later ones.
+	AllowExpiredUntil time.Time
+
+	// AllowExpired accepts every gap, also in the future.
 	AllowExpired bool
 
 	// MaxDeliveries is the number of failures, from 2 to 1000, after which the group parks an event. It applies only if
@@ -80,8 +79,8 @@ func (o WorkOptions) validate() error {
 // Work handles a group's events at least once, as the member name, and keeps each stream in order.
 //
 // A handler's error or panic rejects the event, and the later events of its stream wait. See also [Delay] and [Park].
-// The handler receives no snapshots. Work returns [ErrExpired] before the group would pass an expired event of a stream
-// with the filter's prefixes.
+// The handler receives no snapshots. A new group begins with the events that exist, and Work returns [ErrExpired] before
+// the group would miss one.
 //
 // When the context ends, Work gives the handler a grace period, waits for it, leaves the group, and returns nil.
 //

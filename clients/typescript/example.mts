@@ -10,6 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import {
   DiskFullError,
+  ErasedEventError,
   type Event,
   KeyReusedError,
   type PostgresClient,
@@ -206,6 +207,7 @@ function failure(error: unknown): Answer {
   if (error instanceof HttpError) return { status: error.status, body: { error: error.message } };
   if (error instanceof URIError) return { status: 400, body: { error: "malformed URL" } };
   if (error instanceof KeyReusedError) return { status: 422, body: { error: "key reused" } };
+  if (error instanceof ErasedEventError) return { status: 410, body: { error: "account erased" } };
   console.error(error);
   if (error instanceof ReadModelTimeoutError) {
     const text =

@@ -1,7 +1,7 @@
 // Tests the account service without a server: node --test example.test.mts
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KeyReusedError, MemoryStore } from "sierradb";
+import { ErasedEventError, KeyReusedError, MemoryStore } from "sierradb";
 import { move, type Movement, notify, show } from "./example.mts";
 
 const deposit = (amount: number): Movement => ({ name: "Deposited", data: { amount } });
@@ -31,6 +31,14 @@ test("the ETag is the account's version, also after a snapshot", async () => {
   assert.equal((await store.read("account:{ada}~")).length, 1);
   const { result } = await move(store, "ada", deposit(1), "request-3", '"999"');
   assert.deepEqual(result, { balance: 1001 });
+});
+
+test("an erased account has no balance, and accepts no movement", async () => {
+  const store = new MemoryStore<Movement>();
+  await move(store, "ada", deposit(10), "request-1");
+  await store.erase("account:{ada}");
+  await assert.rejects(show(store, "ada"), ErasedEventError);
+  await assert.rejects(move(store, "ada", deposit(10), "request-2"), ErasedEventError);
 });
 
 test("the worker reports each movement", async (t) => {

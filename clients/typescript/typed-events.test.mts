@@ -8,7 +8,7 @@ import { z } from "zod";
 const Money = z.object({ amount: z.int(), currency: z.string().default("EUR") });
 const WalletEvent = z.discriminatedUnion("name", [
   z.object({ name: z.literal("Deposited"), data: Money }),
-  z.object({ name: z.enum(["Opened", "$erased"]) }),
+  z.object({ name: z.literal("Opened") }),
 ]);
 
 function evolve(euros: number, stored: Event): number {
@@ -17,7 +17,7 @@ function evolve(euros: number, stored: Event): number {
   return isInEuros ? euros + event.data.amount : euros;
 }
 
-test("old, new and erased events are read, and an invalid event is rejected", async () => {
+test("old and new events are read, and an invalid event is rejected", async () => {
   const store = new MemoryStore();
   await store.append("wallet", [
     { name: "Opened" },
@@ -26,8 +26,6 @@ test("old, new and erased events are read, and an invalid event is rejected", as
     { name: "Deposited", data: { amount: 4, currency: "CHF" } },
   ]);
   assert.equal(await store.fold("wallet", 0, evolve), 3);
-  await store.erase("wallet");
-  assert.equal(await store.fold("wallet", 0, evolve), 0);
   await store.append("wallet", [{ name: "Deposited", data: { amount: "8" } }]);
   await assert.rejects(store.fold("wallet", 0, evolve), z.ZodError);
 });

@@ -109,7 +109,7 @@ func signOf(eventName string) int64 {
 		return 1
 	case "Withdrawn":
 		return -1
-	default: // such as an erased event
+	default:
 		return 0
 	}
 }
@@ -223,7 +223,7 @@ func respond(w http.ResponseWriter, body any) {
 
 func fail(w http.ResponseWriter, err error) {
 	status, message := statusOf(err), err.Error()
-	if status >= http.StatusInternalServerError {
+	if status >= http.StatusInternalServerError || status == http.StatusGone {
 		log.Print(err)
 		message = publicMessage(err, status)
 	}
@@ -248,6 +248,8 @@ func statusOf(err error) int {
 		return http.StatusConflict
 	case errors.Is(err, errAccountChanged):
 		return http.StatusPreconditionFailed
+	case errors.Is(err, sierradb.ErrErasedEvent), errors.Is(err, sierradb.ErrReceiptErased):
+		return http.StatusGone
 	case errors.Is(err, sierradb.ErrKeyReused):
 		return http.StatusUnprocessableEntity
 	case errors.As(err, &timeout), errors.Is(err, sierradb.ErrDiskFull),

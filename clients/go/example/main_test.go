@@ -70,7 +70,7 @@ func TestLongAccountThroughAnErasure(t *testing.T) {
 	}
 	shows(`"999"{"balance":2000}`)
 	must(store.Erase(t.Context(), ada))
-	shows(`"999"{"balance":0}`)
+	shows("Gone")
 }
 
 func TestReadModel(t *testing.T) {

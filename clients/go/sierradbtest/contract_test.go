@@ -247,6 +247,24 @@ func TestReceipts(t *testing.T) {
 	})
 }
 
+func TestErasureCoversOnlyTheReceiptsOfItsEvents(t *testing.T) {
+	onBoth(t, func(f fixture) {
+		execute := func(stream string) (sierradb.Outcome[int], error) {
+			options := sierradb.ExecuteOptions{Key: "request:" + stream, Fingerprint: []byte("a")}
+			return sierradb.Execute(f.ctx, f.store, options, func(tx *sierradb.Tx) (int, error) {
+				tx.Append(stream, added)
+				return 0, nil
+			})
+		}
+		must(execute(f.stream))
+		must(execute(f.other))
+		f.equal(must(f.store.Erase(f.ctx, f.stream)), int64(1))
+		_, err := execute(f.stream)
+		f.equal(errors.Is(err, sierradb.ErrReceiptErased), true)
+		f.equal(must(execute(f.other)).Repeated, true)
+	})
+}
+
 func TestDeadlines(t *testing.T) {
 	const soon = 500 * time.Millisecond
 	onBoth(t, func(f fixture) {
@@ -299,8 +317,8 @@ func TestFoldAndErase(t *testing.T) {
 				calls++
 				return text + string(event.Payload), nil
 			}
-			fold := func() string {
-				return must(sierradb.FoldStore(f.ctx, f.store, stream, func() string { return "" }, join, snapshots))
+			fold := func(options ...sierradb.FoldOption) string {
+				return must(sierradb.FoldStore(f.ctx, f.store, stream, func() string { return "" }, join, append(options, snapshots)...))
 			}
 			f.append(stream, added, added)
 			f.equal(fold(), "11")
@@ -309,10 +327,47 @@ func TestFoldAndErase(t *testing.T) {
 			f.equal(calls, 3)
 			f.equal(must(f.store.Erase(f.ctx, stream)), int64(3))
 			f.equal(f.contents(stream), "$erased $erased $erased")
-			f.equal(fold(), "")
+			f.equal(fold(sierradb.AllowErased()), "")
 		}
 		f.equal(f.contents(f.stream+"~"), "$erased")
 		f.equal(must(f.store.Erase(f.ctx, f.other)), int64(0))
+	})
+}
+
+func TestFoldsAndDecisionsFailAtErasedEvents(t *testing.T) {
+	onBoth(t, func(f fixture) {
+		f.append(f.stream, added)
+		must(f.store.Erase(f.ctx, f.stream))
+		f.append(f.stream, added)
+		snapshots := sierradb.Snapshots{Name: "count", Every: 1}
+		zero, count := func() int { return 0 }, func(total int, _ sierradb.Event) (int, error) { return total + 1, nil }
+		length := func(events []sierradb.Event, err error) (int, error) { return len(events), err }
+		failsAtVersionZero := func(err error) {
+			f.equal(errors.Is(err, sierradb.ErrErasedEvent) && strings.Contains(err.Error(), "version 0 of "+f.stream), true)
+		}
+		f.equal(must(sierradb.FoldStore(f.ctx, f.store, f.stream, zero, count, snapshots, sierradb.AllowErased())), 2)
+		_, err := sierradb.FoldStore(f.ctx, f.store, f.stream, zero, count, snapshots)
+		failsAtVersionZero(err)
+		f.equal(f.decide(func(tx *sierradb.Tx) {
+			for _, read := range []func(*sierradb.Tx) (int, error){
+				func(tx *sierradb.Tx) (int, error) { return length(tx.Read(f.stream)) },
+				func(tx *sierradb.Tx) (int, error) { return length(tx.ReadRemaining(f.stream)) },
+				func(tx *sierradb.Tx) (int, error) { return length(tx.ReadAfter(f.stream, sierradb.Empty)) },
+				func(tx *sierradb.Tx) (int, error) { return length(tx.ReadLast(f.stream, 2)) },
+				func(tx *sierradb.Tx) (int, error) {
+					streams, err := tx.ReadMany(f.other, f.stream)
+					return len(streams), err
+				},
+				func(tx *sierradb.Tx) (int, error) {
+					return sierradb.Fold(tx, f.stream, zero, count, sierradb.AllowTrimmed())
+				},
+			} {
+				f.equal(must(read(tx.AllowErased())), 2)
+				_, err := read(tx)
+				failsAtVersionZero(err)
+			}
+			f.equal(must(length(tx.ReadLast(f.stream, 1))), 1)
+		}), "ok")
 	})
 }
 

@@ -55,7 +55,7 @@ func randomCall(f fixture, seed, step int) string {
 				switch random.IntN(6) {
 				case 0:
 					stream, _ := choose("read")
-					must(tx.Read(stream))
+					must(tx.AllowErased().Read(stream))
 				case 1:
 					stream, event := choose("set")
 					tx.SetDeadline(stream, time.Hour, event)

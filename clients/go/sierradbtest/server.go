@@ -2,6 +2,7 @@ package sierradbtest
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -183,7 +184,7 @@ func (s *server) erase(c command) (any, error) {
 		snapshots = s.eventsOf(address{id: c.stream.id + "~", key: c.stream.key})
 		s.cancelDeadline(c.stream)
 	}
-	for _, e := range slices.Concat(erased, snapshots) {
+	for _, e := range slices.Concat(erased, snapshots, p.receiptsOf(erased)) {
 		if e.stream.key == c.stream.key {
 			e.payload, e.metadata, e.isErased = "", "", true
 			p.past[e.writeID()].isErased = true
@@ -195,6 +196,22 @@ func (s *server) erase(c command) (any, error) {
 		}
 	}
 	return map[any]any{"events": int64(len(erased))}, nil
+}
+
+// receiptsOf returns the receipts that end the transactions of some events.
+func (p *partition) receiptsOf(events []*event) (receipts []*event) {
+	for _, e := range events {
+		transaction := p.past[e.writeID()].transaction
+		last := transaction[len(transaction)-1]
+		var receipt struct{ Versions map[string]int64 }
+		if last.name != "RequestCompleted" || json.Unmarshal([]byte(last.payload), &receipt) != nil {
+			continue
+		}
+		if _, isListed := receipt.Versions[e.stream.id]; isListed && last.kind == appendEvent {
+			receipts = append(receipts, p.events[last.id])
+		}
+	}
+	return receipts
 }
 
 // store appends an event, which cancels the deadline of its stream.

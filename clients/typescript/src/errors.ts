@@ -21,6 +21,9 @@ export class DivergedError extends SierraError {}
 /** The requested range of a stream lacks some of its events. */
 export class TrimmedError extends SierraError {}
 
+/** A fold, or a read in a decision, has met an erased event. */
+export class ErasedEventError extends SierraError {}
+
 /** Nothing was stored, because the server's disk is full or cannot be written. */
 export class DiskFullError extends SierraError {}
 

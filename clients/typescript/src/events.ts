@@ -46,7 +46,7 @@ export interface EventDefaults {
   readonly trace?: TraceMetadata;
 }
 
-/** An event in a reply. Only the feed includes the stream, and `follow` omits the last field. */
+/** An event in a reply. Only the feed includes the stream, and only a worker the last field. */
 export type Row = [
   version: number,
   name: Buffer,
@@ -117,6 +117,10 @@ export function decodeEvents<E extends NewEvent>(
   stream?: string,
 ): Event<E>[] {
   return rows.map((row) => new StoredEvent(row, parser, stream) as Envelope as Event<E>);
+}
+
+export function isErased([, name]: Row): boolean {
+  return name.length === ERASED_NAME.length && String(name) === ERASED_NAME;
 }
 
 /** Returns the name that an erased event had, if the reply includes it. */

@@ -25,8 +25,8 @@ export interface FeedOptions {
   erasures?: boolean;
   /** Raise this number when you change the filter of a token or group. */
   filterVersion?: number;
-  /** Skips expired events of the selected streams, instead of throwing `ExpiredError`. */
-  allowExpired?: boolean;
+  /** Accepts the gaps up to the time that an `ExpiredError` names. `true` accepts every gap. */
+  allowExpired?: boolean | Date;
   /** Stops the consumer, which then returns normally. */
   signal?: AbortSignal;
 }
@@ -45,7 +45,7 @@ export interface Page<E extends NewEvent = NewEvent> {
   token: string;
   /** Whether the page reaches the end of the feed. */
   caughtUp: boolean;
-  /** Whether the page skips expired or lost events. Without `allowExpired`, only unrelated ones. */
+  /** Whether the page skips expired or lost events. Unless allowed, these are no gap. */
   expired: boolean;
 }
 
@@ -112,12 +112,6 @@ export class Poller<E extends NewEvent> {
     } finally {
       call.end();
     }
-  }
-
-  pollAfter(token: string, words: Command, signal: AbortSignal): Promise<Page<E> | undefined> {
-    return this.poll(signal, (connection) =>
-      connection.send([["EFEED", "AFTER", token, ...words]]),
-    );
   }
 
   disconnect(): void {

@@ -2,7 +2,13 @@ import { inspect, types } from "node:util";
 import { checkCount, checkFlag, checkHandler, checkKeys } from "./arguments.js";
 import { Cursor } from "./cursor.js";
 import { decodeEvents, type Event, type NewEvent, type Row } from "./events.js";
-import { checkComplete, type StreamState, type TrimOptions } from "./history.js";
+import {
+  checkComplete,
+  checkNotErased,
+  type ErasureOptions,
+  type StreamState,
+  type TrimOptions,
+} from "./history.js";
 import { SnapshotFormat } from "./snapshot-format.js";
 import { type SnapshotContext, type SnapshotOptions, Snapshots } from "./snapshots.js";
 
@@ -12,7 +18,7 @@ export type Evolve<S, E extends NewEvent = NewEvent> = (state: S, event: Event<E
 /** A function that returns a new initial state. A primitive value needs no function. */
 export type Initial<S> = (() => S) | (S extends object ? never : S);
 
-export interface TransactionFoldOptions extends TrimOptions {
+export interface TransactionFoldOptions extends TrimOptions, ErasureOptions {
   /** Caches the state in the stream `<stream>~`. `evolve` must depend only on its arguments. */
   snapshots?: SnapshotOptions;
 }
@@ -35,7 +41,13 @@ export async function foldStream<S, E extends NewEvent>(
   checkArguments(evolve, options);
   const initialState = createState(initial);
   const format =
-    options.snapshots && new SnapshotFormat(options.snapshots, initialState, context.parser);
+    options.snapshots &&
+    new SnapshotFormat(
+      options.snapshots,
+      initialState,
+      options.allowErased ?? false,
+      context.parser,
+    );
   let snapshots =
     format && (await Snapshots.open(context, stream, format, options.snapshots?.every));
   const base = await snapshots?.restore();
@@ -54,6 +66,7 @@ export async function foldStream<S, E extends NewEvent>(
   for await (const page of cursor.pages()) {
     observer?.onPage(page);
     checkComplete(stream, cursor, options);
+    checkNotErased(stream, page, options);
     const rows = base && page[0] === cursor.firstRow ? page.slice(1) : page;
     for (const event of decodeEvents<E>(rows, context.parser, stream)) {
       state = evolve(state, event);
@@ -83,9 +96,10 @@ function createState<S>(initial: Initial<S>): S {
 function checkArguments(evolve: unknown, options: TransactionFoldOptions): void {
   checkHandler("evolve", evolve);
   if (types.isAsyncFunction(evolve)) throw new TypeError("evolve must be synchronous");
-  checkKeys("the options of fold", options, ["snapshots", "allowTrimmed"]);
-  const { snapshots, allowTrimmed } = options;
+  checkKeys("the options of fold", options, ["snapshots", "allowTrimmed", "allowErased"]);
+  const { snapshots, allowTrimmed, allowErased } = options;
   checkFlag("allowTrimmed", allowTrimmed);
+  checkFlag("allowErased", allowErased);
   if (snapshots === undefined) return;
   checkKeys("snapshots", snapshots, ["name", "every", "version"]);
   if (typeof snapshots.name !== "string" || snapshots.name === "") {

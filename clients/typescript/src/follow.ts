@@ -1,8 +1,6 @@
-import { isDate } from "node:util/types";
-import { checkFlag } from "./arguments.js";
-import { CompleteFeed } from "./complete-feed.js";
 import type { NewEvent } from "./events.js";
 import { followArguments, type FollowOptions, type Page, type Poller } from "./feed.js";
+import { checkAllowExpired, pollWithoutGaps } from "./gaps.js";
 import { onAbort } from "./signals.js";
 
 export async function* followFeed<E extends NewEvent>(
@@ -11,15 +9,14 @@ export async function* followFeed<E extends NewEvent>(
   options: FollowOptions,
   stop: AbortSignal,
 ): AsyncGenerator<Page<E>, void> {
-  checkFlag("allowExpired", options.allowExpired);
+  checkAllowExpired(options.allowExpired);
   const words = followArguments(options);
-  const startTime = isDate(options.start) ? options.start : undefined;
-  const feed = new CompleteFeed(poller, "the consumer", options, startTime);
+  const policy = { consumer: "the consumer", allowExpired: options.allowExpired };
   // The consumer may never resume this generator.
   const unsubscribe = onAbort(stop, () => poller.disconnect());
   try {
     for (;;) {
-      const page = await feed.pollAfter(token, words, stop);
+      const page = await pollWithoutGaps(poller, policy, token, words, stop);
       if (!page) return;
       token = page.token;
       yield page;

@@ -1,7 +1,7 @@
 import { checkCount } from "./arguments.js";
 import type { Call } from "./call.js";
-import { TrimmedError } from "./errors.js";
-import { type Row, SCAN_FIELDS } from "./events.js";
+import { ErasedEventError, TrimmedError } from "./errors.js";
+import { ERASED_NAME, isErased, type Row, SCAN_FIELDS } from "./events.js";
 import { type Command, EMPTY, field, versionOf } from "./protocol.js";
 
 const PAGE_SIZE = 1000;
@@ -17,6 +17,11 @@ export interface Range {
 export interface TrimOptions {
   /** Uses the remaining events of a trimmed stream, instead of throwing `TrimmedError`. */
   allowTrimmed?: boolean;
+}
+
+export interface ErasureOptions {
+  /** Receives erased events, named `$erased`, instead of throwing `ErasedEventError`. */
+  allowErased?: boolean;
 }
 
 /** The state of a stream on which a write depends. */
@@ -98,6 +103,20 @@ export function checkComplete(
   if (isComplete || allowTrimmed) return;
   throw new TrimmedError(
     `TRIMMED ${stream} lacks events: pass allowTrimmed: true to continue without them`,
+  );
+}
+
+/** Throws at an erased event, unless the application allows that. */
+export function checkNotErased(
+  stream: string,
+  rows: readonly Row[],
+  { allowErased }: ErasureOptions,
+): void {
+  const erased = allowErased ? undefined : rows.find(isErased);
+  if (!erased) return;
+  throw new ErasedEventError(
+    `ERASEDEVENT version ${erased[0]} of ${stream} was erased: pass allowErased: true to receive ` +
+      `it as ${ERASED_NAME}`,
   );
 }
 

@@ -4,6 +4,7 @@ export type { Handler } from "./handlers.js";
 export {
   DiskFullError,
   DivergedError,
+  ErasedEventError,
   ExpiredError,
   KeyReusedError,
   MissedEventsError,

@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
-import { ExpiredError, hasCode } from "./errors.js";
 import { FIELDS_WITH_ERASED } from "./events.js";
 import {
   blockArguments,
@@ -9,6 +8,7 @@ import {
   type Start,
   startArguments,
 } from "./feed.js";
+import { explainGap, gapArguments, type GapPolicy } from "./gaps.js";
 import type { Command, Reply } from "./protocol.js";
 import { type Rejection, rejectionArguments } from "./rejections.js";
 import type { Link } from "./transport.js";
@@ -44,7 +44,7 @@ export class Member {
   private readonly name: string;
   private readonly selection: Command;
   private readonly maxDeliveries?: number;
-  private readonly allowsGaps: boolean;
+  private readonly policy: GapPolicy;
 
   constructor(
     private readonly group: string,
@@ -53,7 +53,7 @@ export class Member {
     this.name = String(options.name ?? uniqueName());
     this.selection = [...startArguments(options.start), ...filterArguments(options)];
     this.maxDeliveries = options.maxDeliveries;
-    this.allowsGaps = options.allowExpired ?? false;
+    this.policy = { consumer: `the group ${group}`, allowExpired: options.allowExpired };
   }
 
   async poll(
@@ -65,11 +65,10 @@ export class Member {
     const words = holds.flatMap(({ partition, stream }) => ["HOLD", `${partition}`, stream]);
     const waiting = blockArguments(holds.length > 0 ? HOLDING_BLOCK_MS : undefined);
     const action = [...words, "COUNT", `${count}`, ...waiting, ...FIELDS_WITH_ERASED];
-    if (!this.allowsGaps) action.push("COMPLETE");
     try {
-      return await this.send(connection, action, settlement);
+      return await this.send(connection, [...action, ...gapArguments(this.policy)], settlement);
     } catch (error) {
-      throw hasCode(error, "EXPIRED") ? expired(this.group, error) : error;
+      throw explainGap(this.policy, error);
     }
   }
 
@@ -94,15 +93,6 @@ export class Member {
     if (this.maxDeliveries !== undefined) words.push("MAXDELIVERIES", `${this.maxDeliveries}`);
     return connection.send([[...words, ...action, ...this.selection]]);
   }
-}
-
-function expired(group: string, cause: Error): ExpiredError {
-  const gap = cause.message.replace(/^EXPIRED |; to skip them.*/gs, "");
-  return new ExpiredError(
-    `EXPIRED the group ${group} would skip expired events (${gap}): exclude these streams with ` +
-      "the filter's prefixes, or pass allowExpired: true",
-    { cause },
-  );
 }
 
 function uniqueName(): string {

@@ -18,7 +18,7 @@ export interface Receipt {
 }
 
 /** Returns false for an application's own event that only has the name of a receipt. */
-export function isReceipt({ name, payload }: Event): boolean {
+export function isReceipt({ name, payload }: Pick<Event, "name" | "payload">): boolean {
   if (name !== EVENT_NAME) return false;
   try {
     const { fingerprint, result, versions, ...others } = JSON.parse(payload.toString()) as Receipt;
@@ -54,7 +54,8 @@ export class RequestKey {
   async findReceipt(
     transaction: Pick<Transaction, "read">,
   ): Promise<(Receipt & Position) | undefined> {
-    const [event] = await transaction.read(this.stream, { last: 1, allowTrimmed: true });
+    const options = { last: 1, allowTrimmed: true, allowErased: true };
+    const [event] = await transaction.read(this.stream, options);
     if (!event) return undefined;
     if (event.name === "$erased") {
       throw new SierraError(

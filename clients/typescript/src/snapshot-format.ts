@@ -40,12 +40,13 @@ export function isSnapshot(event: Event): boolean {
 
 /** Encodes and decodes the snapshots of one fold. */
 export class SnapshotFormat {
-  private readonly identity: { fold: string; fold_version: number; fold_initial: string };
+  private readonly identity: Record<string, string | number | boolean>;
 
-  /** `evolve` must not have modified `initial` yet. */
+  /** `evolve` must not have modified `initial` yet. A snapshot hides the erased events it covers. */
   constructor(
     { name, version = 1 }: FoldIdentity,
     initial: unknown,
+    allowErased: boolean,
     private readonly parser: Parser,
   ) {
     // JSON cannot distinguish some initial states, such as Infinity and -Infinity.
@@ -54,6 +55,7 @@ export class SnapshotFormat {
       fold: `typescript/${name}`,
       fold_version: version,
       fold_initial: createHash("sha256").update(text).digest("hex"),
+      allow_erased: allowErased,
     };
   }
 

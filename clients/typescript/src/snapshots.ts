@@ -1,7 +1,7 @@
 import type { Call } from "./call.js";
 import { Cursor } from "./cursor.js";
 import { describe, RetryTimeoutError, SierraError, WrongVersionError } from "./errors.js";
-import { encodeEvent, newEventId, type Row } from "./events.js";
+import { encodeEvent, isErased, newEventId, type Row } from "./events.js";
 import { scanCommand, scanPage } from "./history.js";
 import type { Parser } from "./json.js";
 import { isApplicationStream } from "./projection/selection.js";
@@ -198,8 +198,4 @@ function warn(call: Call, task: string, stream: string, error: unknown): void {
 
 function isEvent([rowVersion, , , , rowId]: Row, version: bigint, id: string): boolean {
   return BigInt(rowVersion) === version && String(rowId) === id;
-}
-
-function isErased([, name]: Row): boolean {
-  return String(name) === "$erased";
 }

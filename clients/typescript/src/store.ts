@@ -10,7 +10,7 @@ import { type FollowOptions, type Page, Poller } from "./feed.js";
 import { type Evolve, foldStream, type Initial, type TransactionFoldOptions } from "./fold.js";
 import { followFeed } from "./follow.js";
 import type { Handler } from "./handlers.js";
-import { checkComplete, readHistory } from "./history.js";
+import { checkComplete, type Range, readHistory, type TrimOptions } from "./history.js";
 import { parse, type Parser, type Stored } from "./json.js";
 import { MemoryTransport } from "./memory/transport.js";
 import type { Database } from "./projection/database.js";
@@ -25,7 +25,6 @@ import { RequestKey } from "./receipt.js";
 import { LinkedController } from "./signals.js";
 import type { SnapshotContext } from "./snapshots.js";
 import { Tracer } from "./tracing.js";
-import type { TransactionReadOptions } from "./transaction.js";
 import type { Transport } from "./transport.js";
 import { Worker, type WorkOptions } from "./worker.js";
 
@@ -51,7 +50,7 @@ export interface StoreOptions {
 
 export interface ConnectOptions extends ConnectionOptions, StoreOptions, CallOptions {}
 
-export interface ReadOptions extends TransactionReadOptions, CallOptions {}
+export interface ReadOptions extends Range, TrimOptions, CallOptions {}
 
 export interface FoldOptions extends TransactionFoldOptions, CallOptions {}
 
@@ -159,7 +158,8 @@ export class Store<E extends NewEvent = NewEvent> {
 
   /**
    * Applies `evolve` to each event of a stream, page by page, and returns the state. Throws
-   * `TrimmedError` if the stream lacks events. In a decision, use the transaction's `fold`.
+   * `TrimmedError` if the stream lacks events, and `ErasedEventError` at an erased event. In a
+   * decision, use the transaction's `fold`.
    */
   async fold<S>(
     stream: string,
@@ -167,7 +167,12 @@ export class Store<E extends NewEvent = NewEvent> {
     evolve: Evolve<S, E>,
     options: FoldOptions = {},
   ): Promise<S> {
-    checkKeys("the options of fold", options, ["snapshots", "allowTrimmed", "signal"]);
+    checkKeys("the options of fold", options, [
+      "snapshots",
+      "allowTrimmed",
+      "allowErased",
+      "signal",
+    ]);
     const { signal, ...foldOptions } = options;
     const { parser, withShortCall } = this;
     return this.withCall({ signal }, (call) =>
@@ -222,7 +227,7 @@ export class Store<E extends NewEvent = NewEvent> {
     });
   }
 
-  /** Permanently erases a stream's contents and snapshots. Returns the number of events. */
+  /** Permanently erases a stream's contents, snapshots and receipts. Returns the number of events. */
   async erase(stream: string, options: CallOptions = {}): Promise<number> {
     const id = toStreamId(stream);
     const command = ["EERASE", id, "-", "+", "EVENT_ID", newEventId()];

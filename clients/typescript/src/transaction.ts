@@ -1,4 +1,4 @@
-import { toStreamId } from "./arguments.js";
+import { checkFlag, toStreamId } from "./arguments.js";
 import { Batch } from "./batch.js";
 import { Overtaken } from "./cursor.js";
 import { SierraError } from "./errors.js";
@@ -13,6 +13,8 @@ import {
 import { type Evolve, foldStream, type Initial, type TransactionFoldOptions } from "./fold.js";
 import {
   checkComplete,
+  checkNotErased,
+  type ErasureOptions,
   type History,
   type Range,
   readHistory,
@@ -23,14 +25,14 @@ import {
 import type { SnapshotContext } from "./snapshots.js";
 import { TrackedPromise } from "./tracked-promise.js";
 
-export interface TransactionReadOptions extends Range, TrimOptions {}
+export interface TransactionReadOptions extends Range, TrimOptions, ErasureOptions {}
 
 /** One attempt of a decision. All its streams need a common tag, such as `{show-1}`. */
 export interface Transaction<E extends NewEvent = NewEvent> {
   /**
    * Returns the stored events, without this attempt's appends. The decision runs again if the
    * stream changes. Concurrent reads, as in `Promise.all`, share one round trip. The decision
-   * fails unless it awaits each read.
+   * fails unless it awaits each read. Throws `ErasedEventError` at an erased event.
    */
   read(stream: string, options?: TransactionReadOptions): Promise<Event<E>[]>;
   /**
@@ -132,6 +134,7 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
 
   private async readEvents(stream: string, options: TransactionReadOptions): Promise<Event<E>[]> {
     this.checkRunning();
+    checkFlag("allowErased", options.allowErased);
     const key = `${options.after} ${options.last} ${stream}`;
     // Decoding a long stream after the read would leave time for the next conflict.
     const { parser, histories } = this.context;
@@ -144,6 +147,7 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
     const history = await loading;
     checkComplete(stream, history, options);
     const { rows } = history;
+    checkNotErased(stream, rows, options);
     const unchanged = knownEvents.filter((_, i) => rows[i] === knownRows[i]);
     return unchanged.concat(decodeEvents(rows.slice(unchanged.length), parser, stream));
   }

@@ -1,10 +1,11 @@
 import { setMaxListeners } from "node:events";
-import { checkCount, checkFlag, checkTimeout } from "./arguments.js";
+import { checkCount, checkTimeout } from "./arguments.js";
 import { Call } from "./call.js";
 import { Dispatcher } from "./dispatcher.js";
 import { hasCode, RetryTimeoutError } from "./errors.js";
 import type { NewEvent } from "./events.js";
 import type { Page, Poller } from "./feed.js";
+import { checkAllowExpired } from "./gaps.js";
 import { Group } from "./group.js";
 import { type Delivery, type Handler, type HandlerOptions, Handlers } from "./handlers.js";
 import { type Hold, MAX_HOLDS, Member, type MemberOptions } from "./member.js";
@@ -53,7 +54,7 @@ export class Worker<E extends NewEvent> {
     tracer?: Tracer,
   ) {
     checkCount("concurrency", options.concurrency);
-    checkFlag("allowExpired", options.allowExpired);
+    checkAllowExpired(options.allowExpired);
     checkTimeout("timeoutMs", options.timeoutMs);
     checkTimeout("graceMs", options.graceMs, 0);
     setMaxListeners(0, this.cancel.signal); // concurrent handlers share the signal

@@ -53,7 +53,8 @@ describe("error replies", () => {
       const { store } = await setUp(t, { EAPPEND: inTurn(error), EFEED: inTurn(error) });
       const message = error.message.replace(/^EXECABORT (?=[A-Z]+ )/, "");
       await assert.rejects(store.append("a", EVENTS), { message });
-      await assert.rejects(store.follow().next(), { message });
+      const isGap = message.startsWith("EXPIRED"); // follow replaces the server's advice
+      await assert.rejects(store.follow().next(), isGap ? { name: "ExpiredError" } : { message });
     },
   };
   const table = readFileSync(new URL("../../error-replies.tsv", import.meta.url), "utf8");

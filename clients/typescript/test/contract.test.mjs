@@ -166,6 +166,15 @@ function contract(open, pass) {
     await assert.rejects(execute(), { code: "ERASED" });
   });
 
+  check("an erasure covers the receipts of its events, and no others", async (store, stream) => {
+    const execute = (id) =>
+      store.execute((tx) => tx.append(id, ADDED), { key: `request:${id}`, fingerprint: "a" });
+    await Promise.all([execute(stream), execute(`other-${stream}`)]);
+    assert.equal(await store.erase(stream), 1);
+    await assert.rejects(execute(stream), { code: "ERASED" });
+    assert.equal((await execute(`other-${stream}`)).repeated, true);
+  });
+
   check("a key needs a fingerprint, and a stored null matches any", async (store, stream) => {
     const key = `request-${stream}`;
     for (const fingerprint of [undefined, null, { path: "/" }]) {
@@ -227,17 +236,54 @@ function contract(open, pass) {
     for (const stream of [tagged, randomUUID()]) {
       let calls = 0;
       const sum = (total, event) => (calls++, total + (event.data ?? 0));
-      const fold = () => store.fold(stream, 0, sum, { snapshots: { name: "total", every: 2 } });
+      const snapshots = { name: "total", every: 2 };
+      const fold = (options) => store.fold(stream, 0, sum, { snapshots, ...options });
       assert.equal(await store.erase(stream), 0);
       await store.append(stream, Array(2).fill({ ...ADDED, data: 5, metadata: 5 }));
       assert.deepEqual([await fold(), await fold(), calls], [10, 10, 2]);
       assert.deepEqual([await store.erase(stream), await store.erase(stream)], [2, 2]);
       assert.deepEqual(await namesOf(store, `${stream}~`), stream === tagged ? ["$erased"] : []);
-      assert.equal(await fold(), 0);
+      assert.equal(await fold({ allowErased: true }), 0);
       const [{ name, data, meta }] = await store.read(stream);
       assert.deepEqual([name, data, meta], ["$erased", undefined, undefined]);
     }
   });
+
+  check(
+    "a fold and a decision fail at an erased event, unless that read allows it",
+    async (store, stream) => {
+      await store.append(stream, [ADDED]);
+      await store.erase(stream);
+      await store.append(stream, [ADDED]);
+      const snapshots = { name: "count", every: 1 };
+      const count = (total) => total + 1;
+      const length = async (events) => (await events).length;
+      const erased = { name: "ErasedEventError", message: /version 0 of .* allowErased: true/ };
+      for (const read of [
+        (tx, options) => length(tx.read(stream, options)),
+        (tx, options) => length(tx.read(stream, { last: 2, ...options })),
+        (tx, options) => tx.fold(stream, 0, count, options),
+        (tx, options) => tx.fold(stream, 0, count, { snapshots, ...options }),
+        (_, options) => store.fold(stream, 0, count, { snapshots, ...options }),
+      ]) {
+        let attempts = 0;
+        async function decision(tx) {
+          attempts++;
+          assert.equal(await read(tx, { allowErased: true }), 2);
+          tx.append(stream, ADDED);
+          await read(tx, { allowTrimmed: true });
+        }
+        await assert.rejects(store.decide(decision), erased);
+        assert.equal(attempts, 1);
+        await assert.rejects(
+          store.decide((tx) => read(tx, { allowErased: "no" })),
+          TypeError,
+        );
+      }
+      assert.equal(await store.decide((tx) => length(tx.read(stream, { after: 0n }))), 1);
+      assert.deepEqual(await namesOf(store, stream), ["$erased", "Added"]);
+    },
+  );
 
   check("a snapshot that is stored during an erasure is erased", async (store, stream) => {
     await store.append(stream, [ADDED]);

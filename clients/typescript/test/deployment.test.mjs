@@ -25,7 +25,7 @@ for (const driver of [sqlite, postgres]) {
       );
       await project(versioned(stream, 2));
       await store.reset("model", db, clear);
-      assert.equal(await storedToken(), ".2");
+      assert.match(await storedToken(), /^\.2@\d+$/);
       await assert.rejects(project(versioned(stream, 1)), SupersededError);
       await assertAmounts();
 
@@ -169,7 +169,7 @@ describe("a deployment in PostgreSQL, during a page", optionsOf(postgres), () =>
     await duringPage(model, () =>
       model.store.reset("model", pool, (db) => db.query("DELETE FROM bookings")),
     );
-    assert.equal(await model.storedToken(), "");
+    assert.match(await model.storedToken(), /^@\d+$/);
     await model.assertAmounts();
   });
 });

@@ -209,6 +209,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
       fold: "typescript/list",
       fold_version: 1,
       fold_initial: createHash("sha256").update("[]").digest("hex"),
+      allow_erased: false,
       last_version: 2,
       last_event_id: id,
     });
@@ -252,7 +253,8 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     for (const last_version of [3, -1, 1.5, "2"])
       await addSnapshot("[]", changed({ last_version }));
     await addSnapshot("[]", changed({ fold: "typescript-0123456789abcdef" }));
-    for (let i = 0; i < 6; i++) await addSnapshot("[]", "no JSON");
+    await addSnapshot("[]", changed({ allow_erased: undefined })); // may hide erased events
+    for (let i = 0; i < 5; i++) await addSnapshot("[]", "no JSON");
     assert.equal(await applied(), 0);
     await addSnapshot("[]", "");
     assert.equal(await applied(), 3);
@@ -437,7 +439,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
   test("an erasure during a fold prevents the snapshot, which a user may be unable to erase", async () => {
     await fill(1002);
     intercept(isSecondPage, (proceed) => proceed().finally(() => store.erase(stream)));
-    await fold();
+    await fold({ allowErased: true });
     assert.deepEqual(await stored(), []);
   });
 
@@ -458,17 +460,17 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
   test("no snapshot is built from pages on both sides of an erasure", async () => {
     await fill(1002);
     before(isSecondPage, () => store.erase(stream).then(() => fill(1)));
-    await fold();
+    await fold({ allowErased: true });
     assert.deepEqual(await stored(), []);
   });
 
   test("the next fold ignores and erases a snapshot that has survived an erasure", async () => {
     await fill(3);
-    await fold();
+    await fold({ allowErased: true });
     const [{ payload, metadata }] = await stored();
     await store.erase(stream);
     await addSnapshot(payload, metadata);
-    assert.equal(await applied(), 3);
+    assert.equal(await applied({ allowErased: true }), 3);
     assert.deepEqual(await storedNames(), ["$erased", "$erased"]);
   });
 
@@ -487,12 +489,10 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
         else version = 1 + random(3);
 
         const allowTrimmed = random(2) === 0;
-        const options = {
-          snapshots: { name: "list", every: 1 + random(4), version },
-          allowTrimmed,
-        };
+        const allowed = { allowTrimmed, allowErased: step % 4 > 0 };
+        const options = { snapshots: { name: "list", every: 1 + random(4), version }, ...allowed };
         const expected = await store
-          .decide(async (tx) => (await tx.read(stream, { allowTrimmed })).reduce(collect, []))
+          .decide(async (tx) => (await tx.read(stream, allowed)).reduce(collect, []))
           .catch((error) => error.name);
         calls = 0;
         const folding = random(2)

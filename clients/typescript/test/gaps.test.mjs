@@ -2,13 +2,23 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { describe, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Store } from "sierradb";
 import { postgres, sqlite } from "./databases.mjs";
-import { inTurn, setUp as setUpNode } from "./fake-node.mjs";
+import { inTurn, row, setUp as setUpNode } from "./fake-node.mjs";
 import { optionsOf, send, setUp, shorten, trim, url } from "./read-model.mjs";
 
 const ADDED = { name: "Added" };
-const EXPIRED = { name: "ExpiredError", message: /prefixes, or pass allowExpired: true/ };
+
+/** Returns the option that the `ExpiredError` of a call advises. */
+async function adviceOf(call, cause = /./) {
+  const error = await call.then(assert.fail, (error) => error);
+  assert.equal(error.name, "ExpiredError", error.message);
+  assert.match(error.message, cause);
+  const [, time] = /pass allowExpired: new Date\("(.+?)"\)/.exec(error.message);
+  await sleep(2); // a later gap needs a later millisecond
+  return { allowExpired: new Date(time) };
+}
 
 for (const driver of [sqlite, postgres]) {
   describe(`a read model in ${driver.name}`, optionsOf(driver), () => {
@@ -16,7 +26,7 @@ for (const driver of [sqlite, postgres]) {
       const { store, stream, filter, book, project, reset, assertAmounts } = await setUp(t, driver);
       const erased = {
         name: "ExpiredError",
-        message: /erased event Booked, version 0 .*onDeletion/,
+        message: /event Booked, version 0 of .* was erased .*onDeletion/,
       };
       await store.append(`${stream}-unrelated`, [ADDED]);
       await store.erase(`${stream}-unrelated`);
@@ -39,6 +49,34 @@ for (const driver of [sqlite, postgres]) {
       await project(handling);
       await assertAmounts(1, 2);
     });
+
+    test("accepts one gap, and no later one", async (t) => {
+      const { stream, book, project, reset, assertAmounts } = await setUp(t, driver);
+      async function addDeleted(amount) {
+        await book(amount, `${stream}-${amount}`);
+        await send("ETRIM", `${stream}-${amount}`, "ALL");
+        await sleep(2);
+      }
+      await addDeleted(3);
+      const first = await adviceOf(project(), /-3'/);
+      await project(first);
+      await assertAmounts(1, 2);
+
+      await reset(await adviceOf(reset({}, assert.fail), /Nothing was cleared/));
+      await book(4, `${stream}-4`);
+      await send("EERASE", `${stream}-4`, "-", "+");
+      await project(await adviceOf(project(first), /-4'/));
+      await assertAmounts(1, 2);
+    });
+
+    test("receives the events of a trim that follows its reset", async (t) => {
+      const { stream, filter, project, reset, assertAmounts } = await setUp(t, driver);
+      await project();
+      await reset();
+      await trim(stream);
+      await project({ filter: { ...filter, filterVersion: 1 } });
+      await assertAmounts(1, 2);
+    });
   });
 }
 
@@ -48,52 +86,41 @@ describe("with a server", { skip: !url && "STORE_URL is not set" }, () => {
     t.after(() => store.close());
     const prefix = `{${randomUUID()}}-`;
 
-    /** Returns the streams of all events, without their prefix. */
-    async function follow(options) {
+    /** Returns the streams of the events after a token, without their prefix, and the next token. */
+    async function follow(token) {
       const streams = [];
-      for await (const page of store.follow("", { prefixes: [prefix], ...options })) {
+      for await (const page of store.follow(token, { prefixes: [prefix] })) {
         streams.push(...page.events.map(({ stream }) => stream.slice(prefix.length)));
-        if (page.caughtUp) return streams;
+        if (page.caughtUp) return [streams, page.token];
       }
     }
 
-    /** Works until the event of the stream `last`, and adds each event's stream to `streams`. */
-    function work(streams, options) {
-      const stop = new AbortController();
-      function handler({ stream }) {
-        streams.push(stream.slice(prefix.length));
-        if (streams.at(-1) === "last") stop.abort();
-      }
-      return store.work(prefix, handler, { prefixes: [prefix], signal: stop.signal, ...options });
-    }
-
-    async function addExpired(stream) {
+    async function addTrimmed(stream) {
       await store.append(stream, [ADDED]);
       await trim(stream);
     }
-    return { store, prefix, follow, work, addExpired };
+    return { store, prefix, follow, addTrimmed };
   }
 
-  test("follow fails only at expired events of its streams, unless they are allowed", async (t) => {
-    const { store, prefix, follow, addExpired } = await connect(t);
-    await store.append(`${prefix}erased`, [ADDED]);
-    await store.erase(`${prefix}erased`);
-    for (const stream of [`other-${prefix}`, `${prefix}~`]) await addExpired(stream);
-    assert.deepEqual(await follow(), ["erased"]);
-    await addExpired(`${prefix}lost`);
-    await assert.rejects(follow(), EXPIRED);
-    assert.deepEqual(await follow({ allowExpired: true }), ["erased"]);
-    assert.deepEqual(await follow({ start: "latest" }), []);
+  test("a new filter version keeps the start of an unfinished rebuild", async (t) => {
+    const { stream, filter, db, project, storedToken } = await setUp(t, sqlite);
+    await project();
+    db.exec("UPDATE sierradb_read_models SET token = token || '@17' WHERE name = 'model'");
+    await send("EAPPEND", stream, "Booked", "PAYLOAD", "3");
+    const next = { filter: { ...filter, filterVersion: 1 }, handler: assert.fail };
+    await assert.rejects(project(next), { name: "ProjectionError" });
+    assert.match(await storedToken(), /^[\w-]+\.1@17$/);
   });
 
-  test("follow ignores the events that have expired before its start time", async (t) => {
-    const { prefix, follow, addExpired } = await connect(t);
-    const time = Date.now() - 3_600_000;
-    await send("EAPPEND", `${prefix}old`, "Added", "TIMESTAMP", `${time}`);
-    await trim(`${prefix}old`);
-    await addExpired(`other-${prefix}`);
-    assert.deepEqual(await follow({ start: new Date(time + 1) }), []);
-    await assert.rejects(follow({ start: new Date(time) }), EXPIRED);
+  test("follow starts at what exists, and receives the events of later trims", async (t) => {
+    const { store, prefix, follow, addTrimmed } = await connect(t);
+    await store.append(`${prefix}erased`, [ADDED]);
+    await store.erase(`${prefix}erased`);
+    await addTrimmed(`${prefix}earlier`);
+    const [streams, token] = await follow("");
+    assert.deepEqual(streams, ["erased"]);
+    await addTrimmed(`${prefix}later`);
+    assert.deepEqual((await follow(token))[0], ["later"]);
   });
 });
 
@@ -121,6 +148,55 @@ describe("with a scripted node", { skip: sqlite.skip }, () => {
     });
     await project();
     await project({ filter: { ...filter, prefixes: ["order-"] } });
+  });
+
+  test("follow and work advise the server's time, and send it", async (t) => {
+    const time = "2027-01-09T18:29:56.123Z";
+    const advice = "; to accept this gap, pass ALLOWEXPIRED";
+    const gap = new Error(`EXPIRED events of stream 'a${advice} 1' have expired${advice} ${time}`);
+    const EFEED = (words) => (words.includes("COMPLETE") ? gap : undefined);
+    const { store, node } = await setUpNode(t, { EFEED });
+    for (const consume of [
+      (options) => store.follow("", options).next(),
+      (options) => store.work("group", assert.fail, options),
+    ]) {
+      node.roundTrips.length = 0;
+      await adviceOf(consume(await adviceOf(consume(), / 1' have expired\. /)));
+      assert.match(node.received("EFEED").join(" "), new RegExp(`COMPLETE,ALLOWEXPIRED,${time}`));
+      await assert.rejects(consume({ allowExpired: new Date(NaN) }), /a valid Date/);
+      await assert.rejects(consume({ allowExpired: time }), /a valid Date/);
+    }
+  });
+
+  test("a 0.11.0 node serves a consumer until it needs a check that the node lacks", async (t) => {
+    const idle = { events: [], token: "idle", caught_up: 1 };
+    let reply = idle;
+    function EFEED(words) {
+      const newer = words.find((word) => /^(SINCE|HISTORY|DRYRUN|ALLOWEXPIRED)$/.test(word));
+      if (newer) return new Error(`INVALIDARG expected AFTER or NAME, but got '${newer}'`);
+      return words.includes("COMPLETE") ? reply : idle;
+    }
+    const { store } = await setUpNode(t, { EFEED });
+    const options = { handler() {}, filter, tables, untilCaughtUp: true };
+    const project = (more) => store.project("model", openDatabase(t), { ...options, ...more });
+    const upgrade = { name: "ExpiredError", message: /needs SierraDB 0.12.0 on every node/ };
+    const allowExpired = new Date();
+    await project();
+    await assert.rejects(project({ allowExpired }), upgrade);
+    await assert.rejects(store.work("group", assert.fail, { allowExpired }), upgrade);
+    await assert.rejects(
+      store.reset("a", openDatabase(t), assert.fail, { filter, tables }),
+      upgrade,
+    );
+
+    reply = { ...idle, events: [row(0).with(1, "$erased")] };
+    await assert.rejects(project(), upgrade);
+    await project({ onDeletion() {} });
+    assert.equal((await store.follow().next()).value.events.length, 1);
+
+    reply = new Error("EXPIRED events have expired; to skip them, poll without COMPLETE");
+    await assert.rejects(store.follow().next(), upgrade);
+    await project({ allowExpired: true });
   });
 
   test("reset times out while the feed makes no progress", async (t) => {

@@ -82,7 +82,7 @@ describe("a projection", optionsOf(sqlite), () => {
     assert(erased.includes(stream));
   });
 
-  test("stops only at expired events of its own streams, unless they are allowed", async (t) => {
+  test("ignores earlier trims of other streams, and receives the events of later trims", async (t) => {
     const { stream, book, project, assertAmounts } = await setUp(t, sqlite);
     for (const other of [`${stream}~`, `request-${stream}`]) {
       await book(0, other);
@@ -92,9 +92,8 @@ describe("a projection", optionsOf(sqlite), () => {
     await book(3);
     await trim(stream);
     await book(4);
-    await assert.rejects(project(), { name: "ExpiredError", message: /prefixes.*allowExpired/ });
-    await project({ allowExpired: true });
-    await assertAmounts(1, 2, 4);
+    await project();
+    await assertAmounts(1, 2, 3, 4);
   });
 
   test("says how to rebuild after a changed filter or a restore", async (t) => {

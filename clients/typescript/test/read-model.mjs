@@ -71,7 +71,10 @@ export async function send(...command) {
   return redis.sendCommand(command).finally(() => redis.close());
 }
 
-export const trim = (stream) => send("ETRIM", stream, "KEEP", "0");
+export async function trim(stream) {
+  await send("ETRIM", stream, "KEEP", "0");
+  await sleep(2); // a trim in the millisecond of a consumer's start counts as later
+}
 
 /** Replaces time limits of the client for one test. */
 export function shorten(t, shorter) {

@@ -125,7 +125,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
   test("a further attempt sees an erasure", async () => {
     await fill(2);
     const names = await store.decide(async (tx) => {
-      const events = await tx.read(stream);
+      const events = await tx.read(stream, { allowErased: true });
       if (events.length === 2) await store.erase(stream).then(() => fill(1));
       tx.append(stream, ADDED);
       return events.map((event) => event.name);

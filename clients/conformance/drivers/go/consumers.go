@@ -4,12 +4,14 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
 	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "github.com/mattn/go-sqlite3"
+	"github.com/redis/go-redis/v9"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"go.opentelemetry.io/otel/trace"
@@ -17,7 +19,7 @@ import (
 
 func (c call) follow(ctx context.Context) error {
 	c.result["events"] = []fields{}
-	options := sierradb.FollowOptions{Filter: c.filter(), AllowExpired: c.AllowExpired}
+	options := sierradb.FollowOptions{Filter: c.filter(), AllowExpired: c.AllowExpired.all, AllowExpiredUntil: c.AllowExpired.until}
 	for page, err := range c.store.FollowWith(ctx, c.Token, options) {
 		if err != nil {
 			return err
@@ -35,8 +37,13 @@ func (c call) work(ctx context.Context) error {
 	defer stop()
 	c.result["events"] = []fields{}
 	awaited := c.Until
-	options := sierradb.WorkOptions{Filter: c.filter(), AllowExpired: c.AllowExpired}
+	options := sierradb.WorkOptions{Filter: c.filter(), AllowExpired: c.AllowExpired.all, AllowExpiredUntil: c.AllowExpired.until}
 	return c.store.WorkWith(ctx, c.Group, options, func(_ context.Context, event sierradb.Event) error {
+		if c.DeleteStreams {
+			if err := deleteStream(ctx, event.Stream); err != nil {
+				return err
+			}
+		}
 		awaited = slices.DeleteFunc(awaited, func(value string) bool { return value == valueOf(event) })
 		if len(awaited) == 0 {
 			stop()
@@ -45,11 +52,18 @@ func (c call) work(ctx context.Context) error {
 	})
 }
 
+func deleteStream(ctx context.Context, stream string) error {
+	client := redis.NewClient(must(redis.ParseURL(os.Args[1])))
+	defer client.Close()
+	return client.Do(ctx, "ETRIM", stream, "ALL").Err()
+}
+
 func (c call) project(ctx context.Context) error {
 	db := openDatabase(c.Database)
 	defer db.Close()
 	options := sierradb.ProjectOptions{
-		Filter: c.filter(), Tables: c.Tables, AllowExpired: c.AllowExpired, UntilCaughtUp: true,
+		Filter: c.filter(), Tables: c.Tables, UntilCaughtUp: true,
+		AllowExpired: c.AllowExpired.all, AllowExpiredUntil: c.AllowExpired.until,
 	}
 	if c.OnDeletion {
 		options.OnDeletion = c.deleteRows
@@ -75,7 +89,9 @@ func (c call) reset(ctx context.Context) error {
 	db := openDatabase(c.Database)
 	defer db.Close()
 	c.result["cleared"] = false
-	options := sierradb.ResetOptions{Tables: c.Tables, Filter: c.filter(), AllowExpired: c.AllowExpired}
+	options := sierradb.ResetOptions{
+		Tables: c.Tables, Filter: c.filter(), AllowExpired: c.AllowExpired.all, AllowExpiredUntil: c.AllowExpired.until,
+	}
 	return c.store.ResetWith(ctx, c.Name, db, options, func(ctx context.Context, tx *sql.Tx) error {
 		c.result["cleared"] = true
 		_, err := tx.ExecContext(ctx, "DELETE FROM entries")

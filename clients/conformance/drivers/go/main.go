@@ -80,6 +80,8 @@ func kindOf(err error) string {
 	switch {
 	case errors.Is(err, sierradb.ErrTrimmed):
 		return "Trimmed"
+	case errors.Is(err, sierradb.ErrErasedEvent):
+		return "ErasedEvent"
 	case errors.Is(err, sierradb.ErrExpired):
 		return "Expired"
 	case errors.Is(err, sierradb.ErrDiverged):

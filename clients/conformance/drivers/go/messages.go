@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"encoding/json"
+	"time"
 
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
 )
@@ -20,6 +21,7 @@ type request struct {
 	Last         int
 	Bytes        bool
 	AllowTrimmed bool
+	AllowErased  bool
 	Trace        map[string]string
 	Traced       bool
 
@@ -35,15 +37,29 @@ type request struct {
 	Prefixes      []string
 	Names         []string
 	FilterVersion int
-	AllowExpired  bool
+	AllowExpired  allowExpired
 	Token         string
 	Group         string
 	Until         []string
+	DeleteStreams bool
 
 	Name       string
 	Database   string
 	Tables     []string
 	OnDeletion bool
+}
+
+// allowExpired is a flag or a time.
+type allowExpired struct {
+	all   bool
+	until time.Time
+}
+
+func (a *allowExpired) UnmarshalJSON(text []byte) error {
+	if bytes.HasPrefix(text, []byte(`"`)) {
+		return json.Unmarshal(text, &a.until)
+	}
+	return json.Unmarshal(text, &a.all)
 }
 
 type appendFields struct {

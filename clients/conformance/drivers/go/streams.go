@@ -49,6 +49,9 @@ func (c call) fold(ctx context.Context) (err error) {
 	if c.AllowTrimmed {
 		options = append(options, sierradb.AllowTrimmed())
 	}
+	if c.AllowErased {
+		options = append(options, sierradb.AllowErased())
+	}
 	applied := 0
 	initial := func() []any { return append([]any{}, c.Initial...) }
 	evolve := func(state []any, event sierradb.Event) ([]any, error) {
@@ -68,6 +71,9 @@ func (c call) execute(ctx context.Context) error {
 	attempts := 0
 	outcome, err := sierradb.Execute(ctx, c.store, options, func(tx *sierradb.Tx) (json.RawMessage, error) {
 		attempts++
+		if c.AllowErased {
+			tx = tx.AllowErased()
+		}
 		for _, stream := range c.Read {
 			if _, err := tx.Read(stream); err != nil {
 				return nil, err

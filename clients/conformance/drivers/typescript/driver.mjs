@@ -6,6 +6,7 @@ import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-ho
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import pg from "pg";
+import { createClient } from "redis";
 import { Store } from "sierradb";
 
 const exporter = new InMemorySpanExporter();
@@ -33,7 +34,7 @@ const operations = {
     result.count = await store.erase(stream);
   },
 
-  async fold(store, { stream, initial = [], snapshots, allowTrimmed }, result) {
+  async fold(store, { stream, initial = [], snapshots, allowTrimmed, allowErased }, result) {
     result.applied = 0;
     const evolve = (state, event) => {
       result.applied++;
@@ -43,15 +44,16 @@ const operations = {
     result.state = await store.fold(stream, () => [...initial], evolve, {
       snapshots,
       allowTrimmed,
+      allowErased,
     });
   },
 
   async execute(store, request, result) {
-    const { key, fingerprint, read = [], append = [] } = request;
+    const { key, fingerprint, read = [], append = [], allowErased } = request;
     result.attempts = 0;
     const decision = async (tx) => {
       result.attempts++;
-      for (const stream of read) await tx.read(stream);
+      for (const stream of read) await tx.read(stream, { allowErased });
       for (const { stream, events } of append) tx.append(stream, ...events.map(newEvent));
       return request.result;
     };
@@ -72,11 +74,12 @@ const operations = {
   },
 
   async work(store, request, result) {
-    const { group, until, allowExpired } = request;
+    const { group, until, allowExpired, deleteStreams } = request;
     const awaited = new Set(until);
     const stop = new AbortController();
     result.events = [];
-    const handle = (event) => {
+    const handle = async (event) => {
+      if (deleteStreams) await deleteStream(event.stream);
       result.events.push(describe(event));
       awaited.delete(event.data?.value);
       if (awaited.size === 0) stop.abort();
@@ -125,6 +128,11 @@ const operations = {
   },
 };
 
+async function deleteStream(stream) {
+  const redis = await createClient({ url: process.argv[2] }).connect();
+  await redis.sendCommand(["ETRIM", stream, "ALL"]).finally(() => redis.close());
+}
+
 function newEvent({ hex, ...event }) {
   return hex === undefined ? event : { ...event, data: Buffer.from(hex, "hex") };
 }
@@ -162,9 +170,11 @@ function runSql(db, statement) {
 }
 
 function parseRequest(line) {
-  return JSON.parse(line, (_, value, { source }) =>
+  const request = JSON.parse(line, (_, value, { source }) =>
     Number.isInteger(value) && !Number.isSafeInteger(value) ? BigInt(source) : value,
   );
+  if (typeof request.allowExpired === "string") request.allowExpired = new Date(request.allowExpired);
+  return request;
 }
 
 function formatReply(reply) {

@@ -24,7 +24,7 @@ func parse(event sierradb.Event) (any, error) {
 	case "Closed":
 		return Closed{}, nil
 	}
-	return nil, nil // such as an erased event
+	return nil, nil
 }
 
 func evolve(balances map[string]int64, event sierradb.Event) (map[string]int64, error) {

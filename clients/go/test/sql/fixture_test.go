@@ -129,6 +129,7 @@ func (f *fixture) decide(stream string, names ...string) sierradb.Position {
 
 func (f *fixture) trim(stream string) {
 	must(f.client.WithTimeout(time.Minute).Do(f.ctx, "ETRIM", stream, "ALL").Result())
+	time.Sleep(2 * time.Millisecond) // a trim in the millisecond of a consumer's start counts as later
 }
 
 func (f *fixture) project(handler sierradb.ProjectHandler) error {

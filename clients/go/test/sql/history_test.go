@@ -2,8 +2,13 @@ package sqltest
 
 import (
 	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
 )
@@ -28,7 +33,7 @@ func TestWiderFilterFailsAtMissedEventsUntilAReset(t *testing.T) {
 			f.await(f.decide(f.stream, "B")) // the old release still runs
 
 			f.succeeds(f.resetWith(sierradb.ResetOptions{Filter: f.options.Filter}))
-			f.equal(f.token(), ".1")
+			f.equal(strings.HasPrefix(f.token(), ".1@"), true)
 			f.succeeds(f.catchUp(record))
 			f.equal(f.value("SELECT count(*) FROM applied"), "3")
 		})
@@ -69,6 +74,47 @@ func TestSearchForMissedEventsFailsAtGaps(t *testing.T) {
 			f.succeeds(f.catchUp(record))
 		})
 	}
+}
+
+// advisedTime returns the time with which an error advises to accept its gap.
+func (f *fixture) advisedTime(err error) time.Time {
+	f.Helper()
+	match := regexp.MustCompile(`AllowExpiredUntil: time.UnixMilli\((\d+)\)`).FindStringSubmatch(fmt.Sprint(err))
+	if !errors.Is(err, sierradb.ErrExpired) || match == nil {
+		f.Fatalf("got the error %v, want a gap with a time", err)
+	}
+	time.Sleep(2 * time.Millisecond) // a later gap needs a later millisecond
+	return time.UnixMilli(must(strconv.ParseInt(match[1], 10, 64)))
+}
+
+func TestReadModelAcceptsOneGapAndNoLaterOne(t *testing.T) {
+	with(t, sqliteDrivers, func(f *fixture) {
+		f.decide(f.stream, "A")
+		f.trim(f.stream)
+		f.decide(f.stream, "B")
+		f.options.AllowExpiredUntil = f.advisedTime(f.catchUp(record))
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("B")
+
+		f.succeeds(f.resetWith(sierradb.ResetOptions{AllowExpiredUntil: f.advisedTime(f.reset())}))
+		f.erase(f.stream)
+		f.decide(f.stream, "C")
+		f.options.AllowExpiredUntil = f.advisedTime(f.catchUp(record))
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("C")
+	})
+}
+
+func TestRebuildReceivesTheEventsOfATrimAfterTheReset(t *testing.T) {
+	with(t, sqliteDrivers, func(f *fixture) {
+		f.decide(f.stream, "A")
+		f.succeeds(f.catchUp(record))
+		f.succeeds(f.reset())
+		f.trim(f.stream)
+		f.options.Filter.Version = 1
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("A")
+	})
 }
 
 func TestOldInstanceCannotUndoTheFilterOfAReset(t *testing.T) {

@@ -168,8 +168,9 @@ func TestQualifiedTablesHaveTheirOwnCheckpoint(t *testing.T) {
 		f.succeeds(f.store.WaitForWith(f.ctx, model, f.db, position, sierradb.WaitOptions{Tables: tables}))
 		f.hasApplied("A A")
 		f.succeeds(f.resetWith(sierradb.ResetOptions{Tables: tables}))
-		f.equal(f.value("SELECT token FROM "+tenant+".sierradb_read_models WHERE name = '"+model+"'"), "")
-		f.equal(f.token() == "", false)
+		rewound := f.value("SELECT token FROM " + tenant + ".sierradb_read_models WHERE name = '" + model + "'")
+		f.equal(strings.HasPrefix(rewound, "@"), true)
+		f.equal(f.token() == "" || strings.HasPrefix(f.token(), "@"), false)
 	})
 }
 
@@ -426,7 +427,7 @@ func TestHigherVersionSupersedesAnInstanceForever(t *testing.T) {
 		f.options.Filter.Version = 1
 		f.errorIs(f.catchUp(record), sierradb.ErrSuperseded)
 		f.succeeds(f.reset())
-		f.equal(f.token(), ".2")
+		f.equal(strings.HasPrefix(f.token(), ".2@"), true)
 		f.errorIs(f.catchUp(record), sierradb.ErrSuperseded)
 
 		f.exec("DELETE FROM sierradb_read_models")

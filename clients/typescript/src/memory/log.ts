@@ -1,5 +1,6 @@
 import { SierraError, WrongVersionError } from "../errors.js";
 import { newEventId } from "../events.js";
+import { isReceipt } from "../receipt.js";
 import { snapshotStreamOf } from "../snapshot-format.js";
 import { invalidArgument } from "./arguments.js";
 import { partitionOfKey } from "./keys.js";
@@ -77,10 +78,11 @@ export class EventLog {
     return steps.map(({ kind }) => (kind === "check" ? undefined : stored[index++].event));
   }
 
-  /** Erases a range of versions, and returns the number of its events. */
+  /** Erases a range of versions with their receipts, and returns the number of its events. */
   erase(address: Address, first: number, last: number): number {
     const events = this.eventsOf(address).slice(first, last + 1);
-    for (const event of events) event.isErased = true;
+    const receipts = events.flatMap((event) => this.receiptsOf(event));
+    for (const event of [...events, ...receipts]) event.isErased = true;
     return events.length;
   }
 
@@ -100,6 +102,12 @@ export class EventLog {
   /** Catches up with the clock. Each command begins with this call, so deadlines need no timer. */
   tick(): void {
     this.appendDueEvents(Math.max(this.now, this.clock() + this.advancedMs));
+  }
+
+  private receiptsOf(event: LoggedEvent): LoggedEvent[] {
+    const stored = this.writes.get(idKeyOf({ ...event, kind: "append" }));
+    const last = stored?.transaction.at(-1)?.event;
+    return last && isReceipt({ name: String(last.name), payload: last.payload }) ? [last] : [];
   }
 
   private appendDueEvents(end: number): void {

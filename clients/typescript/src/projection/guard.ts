@@ -1,5 +1,5 @@
 import { hasCode } from "../errors.js";
-import { FIELDS_WITH_ERASED } from "../events.js";
+import { FEED_FIELDS } from "../events.js";
 import type { Page } from "../feed.js";
 import type { Change, Checkpoint, Stored } from "./checkpoint.js";
 import { Deployment, LostCheckpoint, type Preparation } from "./deployment.js";
@@ -107,8 +107,10 @@ export class CheckpointGuard {
   private async prepare(stored: Stored): Promise<Preparation | undefined> {
     const { token, definition } = stored;
     const { reader, selection, stop } = this;
-    const words = [...filterOf(selection), "COUNT", "1", ...FIELDS_WITH_ERASED];
-    const page = await this.fetch(token, () => reader.poller.pollAfter(token, words, stop));
+    const poll = ["EFEED", "AFTER", token, ...filterOf(selection), "COUNT", "1", ...FEED_FIELDS];
+    const page = await this.fetch(token, () =>
+      reader.poller.poll(stop, (connection) => connection.send([poll])),
+    );
     if (!page) return undefined;
     if (!definition || definition.version === selection.version)
       return { stored, model: page.token };

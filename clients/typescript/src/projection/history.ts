@@ -1,46 +1,45 @@
 // Searches of the feed's history, before a filter changes or a read model is rebuilt.
 import { Call } from "../call.js";
-import { CompleteFeed } from "../complete-feed.js";
-import { RetryTimeoutError } from "../errors.js";
-import { type Event, formerNameOf, type NewEvent, FIELDS_WITH_ERASED } from "../events.js";
+import { hasCode, RetryTimeoutError } from "../errors.js";
+import { type Event, FEED_FIELDS, type NewEvent } from "../events.js";
 import type { Page, Poller } from "../feed.js";
+import { pollWithoutGaps } from "../gaps.js";
 import type { Command } from "../protocol.js";
 import { sleep } from "../signals.js";
-import { cannotReceiveDeletions, erased, missed } from "./messages.js";
+import { cannotReceiveDeletions, missed } from "./messages.js";
 import {
   additionsOf,
   filterOf,
   isApplicationEvent,
-  isErasedEvent,
   type Selection,
   selectsStream,
+  TOMBSTONE_STREAM,
 } from "./selection.js";
-import { positionsOf } from "./token.js";
-import { mayReadTombstones } from "./tombstones.js";
+import { isAtStart, positionsOf, startOf } from "./token.js";
 
 const PAUSE_MS = 50;
+/** The partition key of the tombstones in partition 0. */
+const TOMBSTONE_KEY = "65726173-6564-8000-8000-000000000000";
 
 /** A read model that must not skip events, unless `allowExpired`. */
 export interface Reader {
   poller: Poller<NewEvent>;
   name: string;
-  allowExpired?: boolean;
+  allowExpired?: boolean | Date;
 }
 
-export function feedOf(reader: Reader, { prefixes }: Selection): CompleteFeed {
-  const { poller, name, allowExpired } = reader;
-  return new CompleteFeed(poller, `the read model ${name}`, { prefixes, allowExpired });
-}
-
-/** Throws at an erased event that a read model needs. Without names, it needs every event. */
-export function checkNotErased(
-  { name, allowExpired }: Reader,
-  { names, hasOnDeletion }: Selection,
-  events: readonly Event[],
-): void {
-  if (allowExpired || hasOnDeletion) return;
-  const event = events.find((each) => isErasedEvent(each, names.length > 0 ? names : undefined));
-  if (event) throw erased(name, event);
+/** Returns the page after a stored token, or undefined once the signal has aborted. */
+export function pollReadModel(
+  { poller, name, allowExpired }: Reader,
+  { hasOnDeletion }: Selection,
+  token: string,
+  words: Command,
+  signal: AbortSignal,
+): Promise<Page | undefined> {
+  const consumer = `the read model ${name}`;
+  const scope = hasOnDeletion ? "STREAMS" : "HISTORY";
+  const after = isAtStart(token) ? startOf(0n, token) : token;
+  return pollWithoutGaps(poller, { consumer, allowExpired, scope }, after, words, signal);
 }
 
 /** Without prefixes, the feed silently omits the tombstones for a user who may not read them. */
@@ -52,9 +51,13 @@ export async function checkReceivesDeletions(
   if (!hasOnDeletion || prefixes.length > 0) return;
   const call = new Call(poller.channel, stop);
   try {
-    if (!(await mayReadTombstones(call))) throw cannotReceiveDeletions(name);
+    const options = ["COUNT", "1", "PARTITION_KEY", TOMBSTONE_KEY];
+    await call.read([["ESCAN", TOMBSTONE_STREAM, "+", "-", ...options]]);
   } catch (error) {
-    if (!(error instanceof RetryTimeoutError)) throw error;
+    if (error instanceof RetryTimeoutError) return;
+    if (!hasCode(error, "NOPERM")) throw error;
+    // The user may lack only the command.
+    if (error.message.includes(TOMBSTONE_STREAM)) throw cannotReceiveDeletions(name);
   } finally {
     call.end();
   }
@@ -65,19 +68,11 @@ export class Scan {
   /** The position after the last page. */
   token = "";
 
-  private readonly feed: CompleteFeed;
-  private readonly words: Command;
-
-  /** Reads the erased events of a selection's streams, and the events with the given names. */
   constructor(
-    reader: Reader,
+    private readonly reader: Reader,
     readonly selection: Selection,
-    names: string[],
-  ) {
-    const filter = filterOf({ ...selection, names, hasOnDeletion: false });
-    this.feed = feedOf(reader, selection);
-    this.words = [...filter, ...FIELDS_WITH_ERASED];
-  }
+    private readonly words: Command,
+  ) {}
 
   /**
    * Returns a page that advances or reaches the end, and waits while there is none, as during an
@@ -85,7 +80,7 @@ export class Scan {
    */
   async next(signal: AbortSignal): Promise<Page | undefined> {
     for (;;) {
-      const page = await this.feed.pollAfter(this.token, this.words, signal);
+      const page = await pollReadModel(this.reader, this.selection, this.token, this.words, signal);
       if (!page) return undefined;
       if (page.caughtUp || page.token !== this.token) {
         this.token = page.token;
@@ -111,7 +106,10 @@ export class MissedEventSearch {
     readonly previous: Selection,
     next: Selection,
   ) {
-    this.scans = additionsOf(previous, next).map((added) => new Scan(reader, added, added.names));
+    this.scans = additionsOf(previous, next).map((added) => {
+      const filter = filterOf({ ...added, hasOnDeletion: false });
+      return new Scan(reader, added, [...filter, ...FEED_FIELDS]);
+    });
   }
 
   /** Continues until the feed ends, the token has missed an event, or the signal aborts. */
@@ -121,7 +119,6 @@ export class MissedEventSearch {
         const page = await scan.next(signal);
         if (!page) return;
         const added = page.events.filter((event) => !this.wasSelected(event));
-        checkNotErased(this.reader, scan.selection, added);
         for (const event of added) this.note(event, scan.selection);
         if (page.caughtUp) break;
       }
@@ -138,9 +135,8 @@ export class MissedEventSearch {
     });
   }
 
-  private wasSelected(event: Event): boolean {
-    const name = formerNameOf(event) ?? event.name;
-    return this.previous.names.includes(name) && selectsStream(this.previous, event.stream);
+  private wasSelected({ name, stream }: Event): boolean {
+    return this.previous.names.includes(name) && selectsStream(this.previous, stream);
   }
 
   private note(event: Event, selection: Selection): void {

@@ -2,13 +2,12 @@
 import {
   describe,
   DivergedError,
-  ExpiredError,
   MissedEventsError,
   ProjectionError,
   SierraError,
   SupersededError,
 } from "../errors.js";
-import { type Event, formerNameOf } from "../events.js";
+import type { Event } from "../events.js";
 import { COLUMNS, type Location, qualify, TABLE } from "./checkpoint.js";
 import type { Definition } from "./definition.js";
 
@@ -96,13 +95,6 @@ export function missed(name: string, event: Event): SierraError {
   );
 }
 
-export function erased(name: string, event: Event): SierraError {
-  return new ExpiredError(
-    `EXPIRED the read model ${name} needs the erased event ${describeEvent(event)}: pass ` +
-      "onDeletion to project and raise filterVersion, or pass allowExpired: true",
-  );
-}
-
 export function cannotReceiveDeletions(name: string): SierraError {
   return new ProjectionError(
     `PROJECTION the read model ${name} cannot receive deletions: let the user read the stream ` +
@@ -167,7 +159,7 @@ export function warnSuperseded(name: string, own: bigint, stored: bigint): void 
 }
 
 function describeEvent(event: Event): string {
-  return `${formerNameOf(event) ?? event.name}, version ${event.version} of ${event.stream}`;
+  return `${event.name}, version ${event.version} of ${event.stream}`;
 }
 
 function moveCheckpoint(name: string, from: string, to: string): string {

@@ -1,7 +1,7 @@
-import { checkFlag, checkHandler, checkKeys } from "../arguments.js";
-import type { CompleteFeed } from "../complete-feed.js";
-import { type Event, type NewEvent, FIELDS_WITH_ERASED } from "../events.js";
+import { checkHandler, checkKeys } from "../arguments.js";
+import { type Event, FEED_FIELDS, type NewEvent } from "../events.js";
 import { blockArguments, type Page, type Poller } from "../feed.js";
+import { checkAllowExpired } from "../gaps.js";
 import type { Command } from "../protocol.js";
 import { abortAfter, sleep } from "../signals.js";
 import type { Tracer } from "../tracing.js";
@@ -9,7 +9,7 @@ import { Backoff } from "./backoff.js";
 import { type Change, type Checkpoint, RetryableError } from "./checkpoint.js";
 import { checkpointOf, checkSynchronous, type Database } from "./database.js";
 import { CheckpointGuard } from "./guard.js";
-import { checkNotErased, checkReceivesDeletions, feedOf, type Reader } from "./history.js";
+import { checkReceivesDeletions, pollReadModel, type Reader } from "./history.js";
 import { limits } from "./limits.js";
 import { checkTables } from "./location.js";
 import * as messages from "./messages.js";
@@ -23,7 +23,6 @@ import {
   type Selection,
   selectionOf,
 } from "./selection.js";
-import { isAtStart } from "./token.js";
 
 const WARNING_INTERVAL_MS = 10_000;
 
@@ -37,12 +36,12 @@ export interface ProjectOptions<E extends NewEvent, Db> {
    */
   tables: readonly string[];
   /**
-   * Receives the erasures and trims of the selected streams. With this handler, erased events are
-   * skipped. Adding it changes the filter.
+   * Receives the erasures and trims of the selected streams. With this handler, erased events and
+   * deleted streams are no gap. Adding it changes the filter.
    */
   onDeletion?: (db: Db, tombstone: Deletion) => unknown;
-  /** Skips expired and erased events instead of throwing `ExpiredError`. */
-  allowExpired?: boolean;
+  /** Accepts the gaps up to the time that an `ExpiredError` names. `true` accepts every gap. */
+  allowExpired?: boolean | Date;
   /** Returns once the read model has reached the end of the feed. Can throw `SupersededError`. */
   untilCaughtUp?: boolean;
   /** Stops the projection, which then returns normally. */
@@ -58,7 +57,6 @@ export class Projection<E extends NewEvent> {
   private readonly checkpoint: Checkpoint;
   private readonly selection: Selection;
   private readonly reader: Reader;
-  private readonly feed: CompleteFeed;
   private readonly pollArguments: Command;
   private guard?: CheckpointGuard;
   private isCaughtUp = false;
@@ -78,9 +76,8 @@ export class Projection<E extends NewEvent> {
     this.checkpoint = checkpointOf(name, db, this.cancel.signal);
     checkSynchronous(this.checkpoint, [handler, onDeletion]);
     this.reader = { poller, name, allowExpired };
-    this.feed = feedOf(this.reader, this.selection);
     const words = filterOf(this.selection);
-    this.pollArguments = [...words, ...blockArguments(), ...FIELDS_WITH_ERASED, "NAME", name];
+    this.pollArguments = [...words, ...blockArguments(), ...FEED_FIELDS, "NAME", name];
   }
 
   async run(): Promise<void> {
@@ -129,7 +126,9 @@ export class Projection<E extends NewEvent> {
 
   /** Returns the stored token, or undefined if it must be found again. */
   private async applyPageAfter(token: string, guard: CheckpointGuard): Promise<string | undefined> {
-    const page = await guard.fetch(token, () => this.poll(token));
+    const page = await guard.fetch(token, () =>
+      pollReadModel(this.reader, this.selection, token, this.pollArguments, this.stop),
+    );
     if (!page) return undefined;
     const isStored =
       page.token === token
@@ -137,13 +136,6 @@ export class Projection<E extends NewEvent> {
         : await this.commit(token, page, guard);
     this.isCaughtUp = isStored && page.caughtUp;
     return isStored ? page.token : undefined;
-  }
-
-  private async poll(token: string): Promise<Page | undefined> {
-    const after = isAtStart(token) ? "" : token;
-    const page = await this.feed.pollAfter(after, this.pollArguments, this.stop);
-    if (page) checkNotErased(this.reader, this.selection, page.events);
-    return page;
   }
 
   private async commit(token: string, page: Page, guard: CheckpointGuard): Promise<boolean> {
@@ -213,5 +205,5 @@ function checkOptions<E extends NewEvent>(options: ProjectOptions<E, never>): vo
   ]);
   checkHandler("handler", options.handler);
   if (options.onDeletion) checkHandler("onDeletion", options.onDeletion);
-  checkFlag("allowExpired", options.allowExpired);
+  checkAllowExpired(options.allowExpired);
 }

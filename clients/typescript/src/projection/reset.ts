@@ -1,16 +1,23 @@
-import { checkFlag, checkHandler, checkKeys } from "../arguments.js";
+import { checkHandler, checkKeys } from "../arguments.js";
 import { ExpiredError, RetryTimeoutError } from "../errors.js";
 import type { NewEvent } from "../events.js";
 import type { Poller } from "../feed.js";
+import { checkAllowExpired } from "../gaps.js";
 import { LinkedController } from "../signals.js";
 import { Backoff } from "./backoff.js";
 import { type Checkpoint, type Location, RetryableError, type Stored } from "./checkpoint.js";
 import { checkpointOf, checkSynchronous, type Database } from "./database.js";
-import { checkNotErased, type Reader, Scan } from "./history.js";
+import { type Reader, Scan } from "./history.js";
 import { limits } from "./limits.js";
 import { checkTables, findCheckpoint, locateTables, type TableOptions } from "./location.js";
 import { nothingToReset, superseded } from "./messages.js";
-import { type Filter, isSameSelection, type Selection, selectionOf } from "./selection.js";
+import {
+  type Filter,
+  filterOf,
+  isSameSelection,
+  type Selection,
+  selectionOf,
+} from "./selection.js";
 import { filterVersionOf, startOf } from "./token.js";
 
 /** What a read model may need if its checkpoint has no definition. */
@@ -19,8 +26,8 @@ const ALL_EVENTS: Selection = { names: [], prefixes: [], version: 0n, hasOnDelet
 export interface ResetOptions extends TableOptions {
   /** Replaces the stored filter. With `tables`, also creates a checkpoint that was lost. */
   filter?: Filter;
-  /** Clears the read model although events that it may need have expired or were erased. */
-  allowExpired?: boolean;
+  /** Accepts the gaps up to a time, or all with `true`. `project` then needs the same value. */
+  allowExpired?: boolean | Date;
   /** Cancels the call. By default, each step retries for 30 seconds, and `clear` has no limit. */
   signal?: AbortSignal;
 }
@@ -45,7 +52,7 @@ export class Reset {
     checkKeys("the options", options, ["tables", "filter", "allowExpired", "signal"]);
     checkHandler("clear", clear);
     const { filter, allowExpired, signal = new AbortController().signal } = options;
-    checkFlag("allowExpired", allowExpired);
+    checkAllowExpired(allowExpired);
     this.given = filter === undefined ? undefined : selectionOf("reset", filter);
     this.checkpoint = checkpointOf(name, db, signal);
     checkSynchronous(this.checkpoint, [clear]);
@@ -56,8 +63,8 @@ export class Reset {
     for (;;) {
       const { location, stored } = await this.retry(() => this.find());
       const selection = this.selectionAfter(stored);
-      if (!this.options.allowExpired) await this.checkHistory(selection ?? ALL_EVENTS);
-      if (await this.retry(() => this.rewind(location, selection))) return;
+      const checkToken = await this.checkHistory(selection ?? ALL_EVENTS);
+      if (await this.retry(() => this.rewind(location, selection, checkToken))) return;
     }
   }
 
@@ -83,16 +90,16 @@ export class Reset {
     return { ...given, hasOnDeletion: stored?.definition?.hasOnDeletion ?? false };
   }
 
-  /** Transfers only the erased events. Each page also reports the expired events that it skips. */
-  private async checkHistory(selection: Selection): Promise<void> {
-    const scan = new Scan(this.reader, selection, []);
+  /** Returns the check's token. The rebuild takes its start, and thus receives later trims. */
+  private async checkHistory(selection: Selection): Promise<string> {
+    if (this.options.allowExpired === true) return "";
+    const scan = new Scan(this.reader, selection, [...filterOf(selection), "DRYRUN"]);
     try {
       for (;;) {
         const limit = new LinkedController(this.closing, this.newLimit());
         const page = await scan.next(limit.signal).finally(() => limit.unlink());
         if (!page) throw new RetryTimeoutError(this.mayBeCommitted, limit.signal.reason);
-        checkNotErased(this.reader, selection, page.events);
-        if (page.caughtUp) return;
+        if (page.caughtUp) return page.token;
       }
     } catch (error) {
       if (!(error instanceof ExpiredError)) throw error;
@@ -106,7 +113,11 @@ export class Reset {
   }
 
   /** Returns false if a deployment has changed the filter since its history was checked. */
-  private async rewind(location: Location, checked: Selection | undefined): Promise<boolean> {
+  private async rewind(
+    location: Location,
+    checked: Selection | undefined,
+    checkToken: string,
+  ): Promise<boolean> {
     const token = await this.checkpoint.replace(
       location,
       ({ stored }) => {
@@ -115,7 +126,8 @@ export class Reset {
         const version = selection?.version ?? filterVersionOf(stored?.token ?? "");
         const isFixed = this.given !== undefined || stored?.definition?.isFixed;
         const isKnown = selection !== undefined && location.tables.length > 0;
-        return { token: startOf(version), intent: isKnown ? { ...selection, isFixed } : undefined };
+        const intent = isKnown ? { ...selection, isFixed } : undefined;
+        return { token: startOf(version, checkToken), intent };
       },
       (db) => {
         this.mayBeCommitted = true;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { checkKeys } from "../arguments.js";
 import { SierraError } from "../errors.js";
-import { ERASED_NAME, type Event, formerNameOf } from "../events.js";
+import { ERASED_NAME, type Event } from "../events.js";
 import { type FeedOptions, filterArguments } from "../feed.js";
 import type { Command } from "../protocol.js";
 import { isReceipt } from "../receipt.js";
@@ -67,7 +67,8 @@ export function sortedSet(items: readonly unknown[]): string[] {
 function feedOptionsOf({ names, prefixes, hasOnDeletion }: Selection): FeedOptions {
   const erasures = hasOnDeletion && prefixes.length > 0;
   const deletions = hasOnDeletion && !erasures ? DELETIONS : [];
-  return { prefixes, names: sortedSet([...names, ERASED_NAME, ...deletions]), erasures };
+  const selected = names.length > 0 ? sortedSet([...names, ERASED_NAME, ...deletions]) : [];
+  return { prefixes, names: selected, erasures };
 }
 
 /** Returns the arguments of a poll that select the events. */
@@ -113,13 +114,6 @@ export function isApplicationEvent(event: Event, { names }: Selection): boolean 
   // `feedOptionsOf` also selects an application's events with the name of a tombstone.
   if (DELETIONS.includes(name)) return names.includes(name);
   return !(stream.startsWith(DEADLINE_PREFIX) && DEADLINE_RECORDS.includes(name));
-}
-
-/** Returns whether an erasure has removed an event with one of the names, or with any name. */
-export function isErasedEvent(event: Event, names?: readonly string[]): boolean {
-  const formerName = formerNameOf(event);
-  if (formerName === undefined || !isApplicationStream(event.stream)) return false;
-  return !event.stream.startsWith(DEADLINE_PREFIX) && (names?.includes(formerName) ?? true);
 }
 
 /** Returns whether an event is the tombstone of an application's stream. */

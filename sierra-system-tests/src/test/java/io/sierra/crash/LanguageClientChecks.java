@@ -12,6 +12,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** What one client must do on a running server. The checks are independent of each other. */
 final class LanguageClientChecks {
@@ -56,10 +57,15 @@ final class LanguageClientChecks {
         start("decide append 1 long-@").returns("1201");
         call("ETRIM long-@ KEEP 2");
         DriverJob after = start("follow " + before.lines("token ").getLast() + " long-@");
-        after.awaitLines("expired", 1);
-        after.awaitLines("event ", 2);
+        after.awaitLines("token ", 1);
         after.cancel();
-        after.requireLines("event long-@ ", List.of("1200", "1201"));
+        after.requireLines(
+                "event long-@ ",
+                IntStream.rangeClosed(1, 1201).mapToObj(Integer::toString).toList());
+        DriverJob fresh = start("follow  long-@");
+        fresh.awaitLines("token ", 1);
+        fresh.cancel();
+        fresh.requireLines("event long-@ ", List.of("1200", "1201"));
         start("decide append 1 long-@").ends("trimmed");
         start("decide remaining,append 1 long-@").returns("2");
         call("ETRIM long-@ KEEP 0");
