@@ -3,6 +3,7 @@ package io.sierra.cluster.node;
 import io.sierra.cluster.consistency.ReadBarriers;
 import io.sierra.cluster.health.UserListTracker;
 import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.remote.ControlService.GroupResponder;
 import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
@@ -63,6 +64,16 @@ public interface Cluster {
      * #awaitVisibleOnAllNodes}.
      */
     void onVisibilityRequest(IntConsumer listener);
+
+    /**
+     * Returns the answer of a node's consumer groups to a question. Needs protocol 15. Blocks.
+     *
+     * @throws IOException if the node gives no answer within a second
+     */
+    byte[] askGroups(int node, byte[] question) throws IOException;
+
+    /** Sets what answers {@link #askGroups} on this node. */
+    void setGroupResponder(GroupResponder responder);
 
     UserListTracker userListTracker();
 

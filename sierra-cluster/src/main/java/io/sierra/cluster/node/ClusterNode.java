@@ -16,6 +16,7 @@ import io.sierra.cluster.membership.ReplicaPlacement;
 import io.sierra.cluster.membership.Topology;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.remote.ControlService;
+import io.sierra.cluster.remote.ControlService.GroupResponder;
 import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.replica.ReplicaAgent;
@@ -272,6 +273,16 @@ public final class ClusterNode implements Cluster {
     @Override
     public void onVisibilityRequest(IntConsumer listener) {
         components.broadcast.onVisibilityRequest(listener);
+    }
+
+    @Override
+    public byte[] askGroups(int node, byte[] question) throws IOException {
+        return components.control.askGroups(node, question);
+    }
+
+    @Override
+    public void setGroupResponder(GroupResponder responder) {
+        components.control.setGroupResponder(responder);
     }
 
     /**

@@ -16,6 +16,7 @@ sealed interface ControlRequest {
     int MAKE_VISIBLE = 15;
     int AGED_END = 20;
     int CLOCK_JUMP = 27;
+    int GROUP_QUESTION = 40;
 
     /**
      * Requests a node's erasure progress for one stream, or for all streams if the id is null.
@@ -34,9 +35,13 @@ sealed interface ControlRequest {
     /** Requests a node's unconfirmed clock jump in milliseconds; 0 if there is none. */
     record ClockJump() implements ControlRequest {}
 
+    /** Carries a question to a node's consumer groups. Needs protocol 15. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record GroupQuestion(byte[] question) implements ControlRequest {}
+
     static boolean isControlRequestCode(int code) {
         return switch (code) {
-            case ERASURE_PROGRESS, MAKE_VISIBLE, AGED_END, CLOCK_JUMP -> true;
+            case ERASURE_PROGRESS, MAKE_VISIBLE, AGED_END, CLOCK_JUMP, GROUP_QUESTION -> true;
             default -> false;
         };
     }
@@ -55,6 +60,8 @@ sealed interface ControlRequest {
             case AgedEnd(int partitionId, long ageMillis) ->
                     out.writeTypeCode(AGED_END).writeVarLong(partitionId).writeVarLong(ageMillis);
             case ClockJump _ -> out.writeTypeCode(CLOCK_JUMP);
+            case GroupQuestion(var question) ->
+                    out.writeTypeCode(GROUP_QUESTION).writeBytes(question);
         }
     }
 
@@ -74,6 +81,7 @@ sealed interface ControlRequest {
             case MAKE_VISIBLE -> new MakeVisible(in.readVarInt(), in.readVarLong());
             case AGED_END -> new AgedEnd(in.readVarInt(), in.readVarLong());
             case CLOCK_JUMP -> new ClockJump();
+            case GROUP_QUESTION -> new GroupQuestion(in.readBytes());
             default -> throw MessageReader.unknownCodeError("request", code);
         };
     }

@@ -6,6 +6,7 @@ import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends and serves the requests between nodes that read no events: for erasure progress,
- * visibility, the age of events and clock jumps. Sending blocks. Thread-safe.
+ * visibility, the age of events, clock jumps and the progress of consumer groups. Sending blocks.
+ * Thread-safe.
  */
 public final class ControlService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ControlService.class);
@@ -42,6 +44,18 @@ public final class ControlService implements AutoCloseable {
 
     /** One thread per request, because a handler may wait for other nodes. */
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+    @Published
+    private volatile GroupResponder groups =
+            _ -> {
+                throw new IOException("the node is starting");
+            };
+
+    /** Answers the questions of other nodes' consumer groups, which define the format. */
+    public interface GroupResponder {
+        /** Returns the answer. May block. */
+        byte[] answer(byte[] question) throws IOException;
+    }
 
     /** Executes the requests on this node. Its methods may block. */
     public interface Handler {
@@ -129,6 +143,19 @@ public final class ControlService implements AutoCloseable {
         return numberFrom(node, new ControlRequest.ClockJump());
     }
 
+    public void setGroupResponder(GroupResponder responder) {
+        groups = responder;
+    }
+
+    /** Returns the answer of a node's {@link GroupResponder}; throws if it gives none. */
+    public byte[] askGroups(int node, byte[] question) throws IOException {
+        ReadResponse response = ask(node, new ControlRequest.GroupQuestion(question));
+        if (response instanceof ReadResponse.Found found) {
+            return new MessageReader(found.events()).readBytes();
+        }
+        throw new IOException("node " + node + " gave no answer: " + response);
+    }
+
     /** Returns the numeric response of a node; 0 if it does not respond. */
     private long numberFrom(int node, ControlRequest request) {
         try {
@@ -205,6 +232,10 @@ public final class ControlService implements AutoCloseable {
                                     partitionId, Duration.ofMillis(ageMillis))
                             : 0;
             case ControlRequest.ClockJump _ -> handler.clockJumpMillis();
+            case ControlRequest.GroupQuestion(var question) -> {
+                out.writeBytes(groups.answer(question));
+                yield 0;
+            }
         };
     }
 

@@ -169,6 +169,17 @@ final class ControlServiceTest {
     }
 
     @Test
+    void groupQuestion_failsUntilTheNodeHasAResponder() throws IOException {
+        byte[] question = {7};
+        assertThatThrownBy(() -> client().askGroups(1, question)).hasMessageContaining("starting");
+
+        services.getLast().setGroupResponder(asked -> new byte[] {asked[0], 8});
+
+        assertThat(client().askGroups(1, question)).containsExactly(7, 8);
+        assertThat(messages).endsWith("3d 280107", "3e 010207080000000000000000");
+    }
+
+    @Test
     void requestToOwnNode_sendsNoMessage() throws IOException {
         assertThat(client().fetchEraseStatus(0, List.of(), null)).isEqualTo(PROGRESS);
 

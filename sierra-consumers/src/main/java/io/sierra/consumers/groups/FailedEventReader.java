@@ -20,7 +20,6 @@ import io.sierra.consumers.groups.state.PartitionFailures;
 import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreamKind;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.FirstEventReader;
 import io.sierra.storage.read.ScanRange;
@@ -36,16 +35,26 @@ import org.jspecify.annotations.Nullable;
  * to check whether they still need a retry. Use one instance for one listing or check.
  */
 final class FailedEventReader {
-    private final EventReader reader;
+    private final NodeReader reader;
 
     /** Partitions that are not tried again, so that an outage costs one timeout for each. */
-    private final Set<Integer> unreadable = new HashSet<>();
+    private final Set<Integer> unreadable;
 
     FailedEventReader(NodeReader reader) {
-        this.reader = reader.withoutRetries();
+        this(reader.withoutRetries(), new HashSet<>());
     }
 
-    /** Returns true if a parked event is known to be trimmed. An erased event still exists. */
+    private FailedEventReader(NodeReader reader, Set<Integer> unreadable) {
+        this.reader = reader;
+        this.unreadable = unreadable;
+    }
+
+    /** Returns a view that reads the events as a group with this start sees them. */
+    FailedEventReader since(long startMillis) {
+        return new FailedEventReader(reader.since(startMillis), unreadable);
+    }
+
+    /** Returns true if a parked event is known to be gone. An erased event still exists. */
     boolean isDeleted(int partitionId, FailedStream stream) {
         return read(partitionId, stream.sequence(), _ -> true).isEmpty() && isReadable(partitionId);
     }

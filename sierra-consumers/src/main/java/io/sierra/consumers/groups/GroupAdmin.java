@@ -10,7 +10,6 @@ import io.sierra.consumers.groups.state.GroupSettings;
 import io.sierra.consumers.groups.state.GroupSummary;
 import io.sierra.consumers.groups.state.MemberState;
 import io.sierra.consumers.groups.state.PollingGroupMember;
-import io.sierra.consumers.monitoring.ConsumerLagCalculator;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.state.ConsumerClock;
@@ -238,8 +237,10 @@ public final class GroupAdmin {
             String name, Predicate<String> isVisible, GroupProblemReport.Cursor after, int count)
             throws GroupException, IOException {
         groups.flush();
-        ConsumerGroup group = Objects.requireNonNull(existing(name).group());
-        return new GroupReporter(group, new FailedEventReader(node.reader()), isVisible)
+        GroupStateStream stream = existing(name);
+        FailedEventReader events =
+                new FailedEventReader(node.reader()).since(stream.options().startMillis());
+        return new GroupReporter(Objects.requireNonNull(stream.group()), events, isVisible)
                 .page(after, count);
     }
 
@@ -265,8 +266,7 @@ public final class GroupAdmin {
             NodeReader reader, IntPredicate isListed, Predicate<String> isVisible, Visitor visitor)
             throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
-        ConsumerLagCalculator lags = new ConsumerLagCalculator(reader, ends);
-        RetryLagCounter retries = new RetryLagCounter(node, reader, clock);
+        GroupLagCounter lags = new GroupLagCounter(node, reader, ends, clock);
         FailedEventReader events = new FailedEventReader(reader);
         long[] listed = new long[ends.length];
         Arrays.setAll(listed, id -> isListed.test(id) && !isOffline(id) ? ends[id] : 0);
@@ -284,12 +284,11 @@ public final class GroupAdmin {
                 if (group != null) {
                     remaining--;
                     String name = GroupStateStream.nameOf(stream.streamId());
-                    long lag =
-                            state.options().isUnstarted()
-                                    ? 0
-                                    : group.lag(lags::lagOf) + retries.of(group);
+                    long startMillis = state.options().startMillis();
+                    long lag = state.options().isUnstarted() ? 0 : lags.of(group, startMillis);
                     GroupReporter reporter =
-                            new GroupReporter(group, events, isVisible).withoutDeleted();
+                            new GroupReporter(group, events.since(startMillis), isVisible)
+                                    .withoutDeleted();
                     visitor.accept(new GroupSummary(name, reporter.group(), lag), reporter, state);
                 }
             }

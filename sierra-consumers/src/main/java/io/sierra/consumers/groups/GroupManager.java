@@ -1,6 +1,7 @@
 package io.sierra.consumers.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.consumers.groups.state.GroupMember;
 import io.sierra.consumers.groups.state.PollingGroupMember;
 import io.sierra.consumers.groups.state.RejectedPage;
@@ -60,6 +61,7 @@ public final class GroupManager implements AutoCloseable {
     private final StateMemoryBudget budget;
     private final GroupCache cache;
     private final CheckpointRewinder rewinder;
+    private final BacklogAgeChecker backlogs;
 
     /**
      * The groups with members on this node, by name. Both joining and ending a group's thread use
@@ -91,14 +93,23 @@ public final class GroupManager implements AutoCloseable {
         this.clock = clock;
         this.budget = budget;
         this.rewinder = new CheckpointRewinder(node, clock);
+        this.backlogs = new BacklogAgeChecker(node, clock);
         this.cache = GroupCache.of(node);
         this.node = node;
         this.memberTimeout = memberTimeout;
         this.liveness = new MemberLivenessChecker(node);
     }
 
-    /** Starts to rewind the consumers that have passed lost events. Call once for each node. */
+    /**
+     * Starts to answer other nodes, and to rewind the consumers that have passed lost events. Call
+     * once for each node.
+     */
     public void start() throws IOException {
+        Cluster cluster = node.cluster();
+        if (cluster != null) {
+            cluster.setGroupResponder(
+                    question -> localProgress(MemberProgress.Question.decode(question)).encode());
+        }
         rewinder.start();
     }
 
@@ -119,7 +130,7 @@ public final class GroupManager implements AutoCloseable {
         return new GroupAdmin(this, liveness, budget, rewinder);
     }
 
-    /** Returns a new lookup of the groups that still need events of a stream. */
+    /** Returns a new lookup of the groups that could miss the events of a trim. */
     public LaggingGroupFinder newLaggingGroupFinder(StreamId streamId, PartitionKey key) {
         return new LaggingGroupFinder(this, liveness, streamId, key);
     }
@@ -215,13 +226,18 @@ public final class GroupManager implements AutoCloseable {
      * Returns false if the assignment has changed since the delivery, so that the rejections have
      * no effect.
      */
-    public boolean storeRejections(String name, GroupMember member, RejectedPage page)
+    public boolean storeRejections(
+            String name, GroupMember member, long startMillis, RejectedPage page)
             throws GroupException, IOException {
         boolean isPolling = member instanceof PollingGroupMember;
-        List<RejectedEvent> read = RejectedEvent.readAll(page, isPolling, node);
+        List<RejectedEvent> read = RejectedEvent.readAll(page, isPolling, node, startMillis);
         List<RejectedEvent> events =
                 RejectionReasonWriter.store(
-                        read, node, cache.get(stateStreamOf(name)).group(), clock.millis());
+                        read,
+                        node,
+                        startMillis,
+                        cache.get(stateStreamOf(name)).group(),
+                        clock.millis());
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         LocalGroupCoordinator found =
                 joined.computeIfPresent(
@@ -284,14 +300,20 @@ public final class GroupManager implements AutoCloseable {
         }
     }
 
-    /** Stores a checkpoint now if a local member has acknowledged this event. Never blocks. */
-    CompletableFuture<Void> storeAcknowledgement(String name, int partitionId, long sequence) {
-        LocalGroupCoordinator group = joined.get(name);
+    /** Asks the members of a group on any node. Blocks, and throws if the node gives no answer. */
+    MemberProgress progressOn(int nodeIndex, MemberProgress.Question question) throws IOException {
+        Cluster cluster = node.cluster();
+        return cluster == null || nodeIndex == cluster.nodeIndex()
+                ? localProgress(question)
+                : MemberProgress.decode(cluster.askGroups(nodeIndex, question.encode()));
+    }
+
+    private MemberProgress localProgress(MemberProgress.Question question) throws IOException {
+        LocalGroupCoordinator group = joined.get(question.group());
         if (group == null) {
-            return CompletableFuture.completedFuture(null);
+            throw new IOException("the members of the group have left this node");
         }
-        group.storeAcknowledgementSoon(partitionId, sequence);
-        return group.reconcileSoon();
+        return group.progress().report(question, backlogs);
     }
 
     /** Gives the acknowledged retries of local members time to be stored, before a listing. */
@@ -327,6 +349,7 @@ public final class GroupManager implements AutoCloseable {
     private void runGroup(String name, LocalGroupCoordinator group) {
         try {
             do {
+                backlogs.recordEndsIfDue();
                 group.awaitWork();
                 group.reconcile();
             } while (joined.computeIfPresent(name, (_, _) -> group.isIdle() ? null : group)

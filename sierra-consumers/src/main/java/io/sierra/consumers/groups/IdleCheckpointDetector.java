@@ -22,7 +22,7 @@ final class IdleCheckpointDetector {
     /** Returns the members whose positions would lower the lag if they were stored. May block. */
     List<GroupMember> find(List<GroupMember> members, ConsumerGroup group, Node node) {
         ConsumerLagCalculator lags =
-                new ConsumerLagCalculator(
+                ConsumerLagCalculator.forAnyStart(
                         node.reader(), node.reader().watermarks(node.partitioning()));
         Map<UUID, Map<Integer, Long>> current = new HashMap<>();
         List<GroupMember> found = new ArrayList<>();

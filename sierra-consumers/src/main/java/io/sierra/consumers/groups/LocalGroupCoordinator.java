@@ -80,6 +80,7 @@ final class LocalGroupCoordinator {
     private final ProcessingFailureLogger failures;
     private final ObsoleteRetryFinder obsoleteFailures;
     private final IdleCheckpointDetector idleProgress = new IdleCheckpointDetector();
+    private final MemberProgressReporter progress = new MemberProgressReporter();
 
     /** Requests from other threads, a few per member. Each triggers a {@link #reconcile}. */
     private final BlockingQueue<Message> mailbox = new LinkedBlockingQueue<>();
@@ -152,8 +153,6 @@ final class LocalGroupCoordinator {
 
         record Reconcile(CompletableFuture<Void> done) implements Message {}
 
-        record StoreAcknowledgement(int partitionId, long sequence) implements Message {}
-
         record Close() implements Message {}
     }
 
@@ -182,9 +181,9 @@ final class LocalGroupCoordinator {
         return done;
     }
 
-    /** Stores a checkpoint early if a local member has acknowledged this event. Never blocks. */
-    void storeAcknowledgementSoon(int partitionId, long sequence) {
-        mailbox.add(new Message.StoreAcknowledgement(partitionId, sequence));
+    /** Returns what reports the progress of the local members to any thread. */
+    MemberProgressReporter progress() {
+        return progress;
     }
 
     /** Makes the named members leave, because no closing connection ends them. Never blocks. */
@@ -235,8 +234,6 @@ final class LocalGroupCoordinator {
                 }
             }
             case Message.Reconcile(var done) -> flushes.add(done);
-            case Message.StoreAcknowledgement(int partitionId, long sequence) ->
-                    collectCheckpointPast(partitionId, sequence);
             case Message.Close() -> isClosing = true;
         }
     }
@@ -263,19 +260,19 @@ final class LocalGroupCoordinator {
 
     /** Adds a member. A subscriber receives its partitions at the next {@link #reconcile}. */
     void join(GroupMember member, GroupManager.Start start) throws GroupException, IOException {
+        stream.awaitLatest();
+        stream.refresh();
+        long startMillis = stream.options().startMillis();
         List<RejectedEvent> read = new ArrayList<>();
         if (member instanceof PollingGroupMember named) {
             for (Rejection rejection : named.rejections()) {
-                read.add(RejectedEvent.readIfAvailable(rejection, stream.node()));
+                read.add(RejectedEvent.readIfAvailable(rejection, stream.node(), startMillis));
             }
-        }
-        stream.awaitLatest();
-        stream.refresh();
-        if (member instanceof PollingGroupMember named) {
             named.inheritRetryWindow(admission.failedAgain(read));
         }
         List<RejectedEvent> rejected =
-                RejectionReasonWriter.store(read, stream.node(), stream.group(), clock.millis());
+                RejectionReasonWriter.store(
+                        read, stream.node(), startMillis, stream.group(), clock.millis());
         leaving.put(member.id(), member); // a failed append may still have been stored
         stream.createOrChange(known -> {
             if (known == null || stream.options().isUnstarted()) {
@@ -322,6 +319,7 @@ final class LocalGroupCoordinator {
         }
         members.put(member.id(), member);
         leaving.remove(member.id());
+        progress.update(stream.stored().state(), members.values());
         if (member instanceof PollingGroupMember) {
             sendAssignment(member, Objects.requireNonNull(stream.group()));
         }
@@ -533,6 +531,7 @@ final class LocalGroupCoordinator {
             obsoleteFailures.reset();
         }
         members.values().forEach(member -> member.setPaused(isPaused(member, stream.group())));
+        progress.update(stream.stored().state(), members.values());
         updateMemory();
     }
 
@@ -573,18 +572,6 @@ final class LocalGroupCoordinator {
                 List<GroupMember> idle =
                         members.values().stream().filter(each -> !moved.contains(each)).toList();
                 moved.addAll(idleProgress.find(idle, group, stream.node()));
-            }
-        }
-    }
-
-    private void collectCheckpointPast(int partitionId, long sequence) {
-        ConsumerGroup group = stream.group();
-        if (group == null || group.partitions().get(partitionId).next() > sequence) {
-            return;
-        }
-        for (GroupMember member : members.values()) {
-            if (member.checkpoints(group.generation()).getOrDefault(partitionId, 0L) > sequence) {
-                moved.add(member);
             }
         }
     }

@@ -8,6 +8,7 @@ import io.sierra.consumers.groups.state.MemberState;
 import io.sierra.server.info.ClusterNodes;
 import io.sierra.storage.concurrent.Published;
 import java.lang.management.ManagementFactory;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +68,16 @@ final class MemberLivenessChecker {
 
     /** Returns true if the member's node is reachable and has not restarted since the join. */
     boolean isUp(MemberState member) {
+        return isUp(member, clusterStatus());
+    }
+
+    /** Returns the members for which {@link #isUp} is true. */
+    List<MemberState> liveAmong(List<MemberState> members) {
         ClusterStatus cluster = clusterStatus();
+        return members.stream().filter(member -> isUp(member, cluster)).toList();
+    }
+
+    private boolean isUp(MemberState member, @Nullable ClusterStatus cluster) {
         if (cluster == null) {
             return member.nodeStartMillis() == startMillis;
         }

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Reading each event periodically would keep cold storage busy, so an event is read again only
  * after a new tombstone or a new filter. The first read takes place even without a tombstone,
- * because a repair removes events without leaving one.
+ * because a repair removes events without leaving one. An event that was trimmed after the group's
+ * start is read at each check, until compaction has removed it.
  */
 final class ObsoleteRetryFinder {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -49,8 +50,13 @@ final class ObsoleteRetryFinder {
 
     private long dueNanos;
 
-    /** A check of one partition's streams, as of the version of the partition's last tombstone. */
-    private record Pass(long tombstone, FailedStreams streams, Queue<String> unchecked) {}
+    /**
+     * A check of one partition's streams, as of the version of the partition's last tombstone.
+     *
+     * @param trimmed the checked streams whose failed events await compaction
+     */
+    private record Pass(
+            long tombstone, FailedStreams streams, Queue<String> unchecked, Set<String> trimmed) {}
 
     ObsoleteRetryFinder(Node node, ProcessingFailureLogger log, ConsumerClock clock) {
         this.clock = clock;
@@ -82,6 +88,7 @@ final class ObsoleteRetryFinder {
                         check(
                                 id,
                                 group.partitions().get(id).failedStreams(),
+                                options.startMillis(),
                                 1 + READS_PER_CHECK / ids.size());
                 if (!obsolete.isEmpty()) {
                     found.put(id, obsolete);
@@ -99,23 +106,28 @@ final class ObsoleteRetryFinder {
         passes.clear();
     }
 
-    private List<FailedStream> check(int id, FailedStreams streams, int maxReads)
+    private List<FailedStream> check(int id, FailedStreams streams, long startMillis, int maxReads)
             throws IOException {
-        Queue<String> unchecked = passOf(id, streams).unchecked;
-        FailedEventReader events = new FailedEventReader(node.reader());
+        Pass pass = passOf(id, streams);
+        Queue<String> unchecked = pass.unchecked;
+        FailedEventReader untrimmed = new FailedEventReader(node.reader());
+        FailedEventReader events = untrimmed.since(startMillis);
         List<FailedStream> obsolete = new ArrayList<>();
         for (int i = 0; i < maxReads && !unchecked.isEmpty() && events.isReadable(id); i++) {
             FailedStream stream = streams.find(unchecked.remove());
             if (stream == null) {
                 continue;
             }
-            if (events.isDeleted(id, stream)) {
+            boolean isTrimmed = untrimmed.isDeleted(id, stream);
+            if (isTrimmed && events.isDeleted(id, stream)) {
                 obsolete.add(stream);
             } else if (filter != null && events.isExcluded(id, stream, filter)) {
                 log.onExcluded(stream);
                 obsolete.add(stream);
             } else if (!events.isReadable(id)) {
                 unchecked.add(stream.id());
+            } else if (isTrimmed) {
+                pass.trimmed.add(stream.id());
             }
         }
         return obsolete;
@@ -130,9 +142,12 @@ final class ObsoleteRetryFinder {
         long tombstone =
                 reader.streamVersion(
                         Tombstone.STREAM, Tombstone.partitionKeyOf(id), reader.watermark(id));
-        FailedStreams checked =
-                last != null && last.tombstone == tombstone ? last.streams : FailedStreams.NONE;
-        Pass pass = new Pass(tombstone, streams, new ArrayDeque<>());
+        Pass pass = new Pass(tombstone, streams, new ArrayDeque<>(), new HashSet<>());
+        FailedStreams checked = FailedStreams.NONE;
+        if (last != null && last.tombstone == tombstone) {
+            checked = last.streams;
+            pass.unchecked.addAll(last.trimmed);
+        }
         long soon = clock.millis() + SOON_MILLIS;
         if (!streams.isUnchangedFrom(checked)) {
             for (FailedStream stream : streams.all()) {

@@ -47,7 +47,8 @@ record RejectedEvent(
      * Reads the rejected events of a page. A retry needs no read, because the page already has its
      * stream and version, even if the event has since been deleted.
      */
-    static List<RejectedEvent> readAll(RejectedPage page, boolean mayBeUnavailable, Node node)
+    static List<RejectedEvent> readAll(
+            RejectedPage page, boolean mayBeUnavailable, Node node, long startMillis)
             throws GroupException, IOException {
         Map<Map.Entry<Integer, Long>, UnacknowledgedEvents.Event> retries = new HashMap<>();
         for (RetriedEvent each : page.retries()) {
@@ -66,7 +67,10 @@ record RejectedEvent(
             if (retry != null) {
                 events.add(new RejectedEvent(each, retry));
             } else {
-                events.add(mayBeUnavailable ? readIfAvailable(each, node) : read(each, node));
+                events.add(
+                        mayBeUnavailable
+                                ? readIfAvailable(each, node, startMillis)
+                                : read(each, node, startMillis));
             }
         }
         return events;
@@ -76,19 +80,20 @@ record RejectedEvent(
      * Like {@link #read}, but returns a rejection without an event if the partition is unavailable.
      * The request then succeeds, and the page's events of that partition are delivered again.
      */
-    static RejectedEvent readIfAvailable(Rejection request, Node node) {
+    static RejectedEvent readIfAvailable(Rejection request, Node node, long startMillis) {
         try {
-            return read(request, node);
+            return read(request, node, startMillis);
         } catch (GroupException | IOException _) {
             return new RejectedEvent(request, /* event= */ null);
         }
     }
 
-    /** Reads the event. May block. */
-    static RejectedEvent read(Rejection request, Node node) throws GroupException, IOException {
+    /** Reads the event as a group with this start sees it. May block. */
+    static RejectedEvent read(Rejection request, Node node, long startMillis)
+            throws GroupException, IOException {
         int id = request.partitionId();
         long sequence = request.sequence();
-        EventReader reader = node.reader().withoutRetries();
+        EventReader reader = node.reader().since(startMillis).withoutRetries();
         if (sequence >= reader.watermark(id)) {
             GroupStateStream.awaitLatest(node, id);
         }

@@ -72,17 +72,23 @@ final class RejectionReasonWriter {
     /** One transaction's new records, in the order of their events. */
     private record Batch(int partitionId, List<RejectedEvent> events, Command.AppendMany append) {}
 
-    private RejectionReasonWriter(Node node, @Nullable ConsumerGroup group, long nowMillis) {
+    private RejectionReasonWriter(
+            Node node, long startMillis, @Nullable ConsumerGroup group, long nowMillis) {
         this.group = group;
         this.nowMillis = nowMillis;
         this.node = node;
-        this.reader = node.reader().withoutRetries();
+        this.reader = node.reader().since(startMillis).withoutRetries();
     }
 
     /** Returns the rejections with the sequences of their reasons, given a recent state. Blocks. */
     static List<RejectedEvent> store(
-            List<RejectedEvent> events, Node node, @Nullable ConsumerGroup group, long nowMillis) {
-        RejectionReasonWriter writer = new RejectionReasonWriter(node, group, nowMillis);
+            List<RejectedEvent> events,
+            Node node,
+            long startMillis,
+            @Nullable ConsumerGroup group,
+            long nowMillis) {
+        RejectionReasonWriter writer =
+                new RejectionReasonWriter(node, startMillis, group, nowMillis);
         Map<Integer, List<RejectedEvent>> open =
                 events.stream()
                         .filter(each -> each.event() != null && !each.request().isRelease())

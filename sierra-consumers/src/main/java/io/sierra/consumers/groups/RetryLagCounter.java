@@ -34,7 +34,7 @@ final class RetryLagCounter {
     private record Position(long version, long sequence) {}
 
     private final Node node;
-    private final EventReader reader;
+    private final NodeReader reader;
     private final ConsumerClock clock;
 
     /** Partitions that are not tried again, so that an outage costs one timeout for each. */
@@ -48,7 +48,8 @@ final class RetryLagCounter {
         this.clock = clock;
     }
 
-    long of(ConsumerGroup group) {
+    long of(ConsumerGroup group, long startMillis) {
+        EventReader events = reader.since(startMillis);
         long lag = 0;
         int streams = 0;
         long reservedNanos = remainingNanos / 2;
@@ -61,21 +62,22 @@ final class RetryLagCounter {
                             (streams > MAX_READ_STREAMS_PER_GROUP
                                             || remainingNanos <= reservedNanos)
                                     ? 1
-                                    : tryCount(id, stream, partition.next());
+                                    : tryCount(events, id, stream, partition.next());
                 }
             }
         }
         return lag;
     }
 
-    private long tryCount(int partitionId, FailedStream stream, long checkpoint) {
+    private long tryCount(
+            EventReader events, int partitionId, FailedStream stream, long checkpoint) {
         long watermark = reader.watermark(partitionId);
         if (watermark < checkpoint || unreadable.contains(partitionId)) {
             return 1;
         }
         long startNanos = clock.nanoTime();
         try {
-            var finder = new RetryPositionFinder(node, reader, partitionId, stream, watermark);
+            var finder = new RetryPositionFinder(node, events, partitionId, stream, watermark);
             return ReaderPoolGuard.callWithoutColdStorage(() -> count(finder, checkpoint));
         } catch (ReaderPoolGuard.InArchiveException _) {
             return 1;
@@ -118,7 +120,7 @@ final class RetryLagCounter {
     private Optional<Position> firstFrom(RetryPositionFinder finder, PartitionKey key, long version)
             throws IOException {
         return FirstEventReader.readFromStream(
-                reader,
+                finder.reader(),
                 StreamId.of(finder.stream().id()),
                 key,
                 ScanRange.ascending(version, Long.MAX_VALUE),

@@ -1,6 +1,7 @@
 package io.sierra.consumers.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.groups.state.ConsumerGroup;
 import io.sierra.consumers.groups.state.GroupFilter;
 import io.sierra.consumers.groups.state.GroupPartitionState;
@@ -23,13 +24,27 @@ import java.util.function.Predicate;
 final class UnacknowledgedEventFinder {
     private static final int PAGE_EVENTS = 1_000;
 
-    private final EventReader reader;
+    private final NodeReader reader;
     private final StreamId streamId;
     private final PartitionKey key;
     private final int partitionId;
 
     /** The part of a group's state that decides which events of the stream one filter needs. */
-    record Demand(GroupPartitionState partition, Predicate<EventView> isSelected) {}
+    record Demand(Filter filter, GroupPartitionState partition, Predicate<EventView> isSelected) {
+        /** Returns the demand that remains once a checkpoint is stored. */
+        Demand after(long checkpoint) {
+            return new Demand(filter, partition.movedTo(checkpoint), isSelected);
+        }
+    }
+
+    /** The filters whose events a group needs. The members receive only those of the first. */
+    enum Filter {
+        CURRENT,
+        /** The filter that one on trial has replaced. The latter may be mistyped. */
+        REPLACED,
+        /** A newer filter, whose events wait until it returns. */
+        ROLLED_BACK
+    }
 
     UnacknowledgedEventFinder(Node node, StreamId streamId, PartitionKey key) {
         this.reader = node.reader();
@@ -50,28 +65,29 @@ final class UnacknowledgedEventFinder {
         List<Demand> demands = new ArrayList<>();
         GroupFilter current = state.group().filter();
         FilterRollbackHistory history = state.options().history();
-        // A filter on trial may be mistyped, so the filter that it replaced may return.
-        GroupOptions.Trial trial = state.options().trial();
-        List<GroupFilter> filters =
-                trial == null ? List.of(current) : List.of(current, trial.replaced());
-        for (GroupFilter filter : filters) {
-            if (matchesStream(filter)) {
-                demands.add(
-                        new Demand(
-                                state.group().partitions().get(partitionId),
-                                event -> filter.matches(event) && !history.hasHandled(event)));
-            }
+        GroupPartitionState partition = state.group().partitions().get(partitionId);
+        if (matchesStream(current)) {
+            demands.add(
+                    new Demand(
+                            Filter.CURRENT,
+                            partition,
+                            event -> current.matches(event) && !history.hasHandled(event)));
         }
-        // The events that only the newer filter selects wait until that filter returns.
+        Predicate<EventView> isLeftOver =
+                event -> !current.matches(event) && !history.hasHandled(event);
+        GroupOptions.Trial trial = state.options().trial();
+        if (trial != null && matchesStream(trial.replaced())) {
+            demands.add(
+                    new Demand(
+                            Filter.REPLACED, partition, isLeftOver.and(trial.replaced()::matches)));
+        }
         ConsumerGroup rolledBack = history.saved();
         if (rolledBack != null && matchesStream(rolledBack.filter())) {
             demands.add(
                     new Demand(
+                            Filter.ROLLED_BACK,
                             rolledBack.partitions().get(partitionId),
-                            event ->
-                                    rolledBack.filter().matches(event)
-                                            && !current.matches(event)
-                                            && !history.hasHandled(event)));
+                            isLeftOver.and(rolledBack.filter()::matches)));
         }
         return demands;
     }
@@ -84,7 +100,8 @@ final class UnacknowledgedEventFinder {
     OptionalLong find(List<Demand> demands, long firstVersion, long lastVersion)
             throws IOException {
         for (Demand demand : demands) {
-            OptionalLong sequence = find(demand, firstVersion, lastVersion);
+            OptionalLong sequence =
+                    find(demand, reader, firstVersion, lastVersion, reader.watermark(partitionId));
             if (sequence.isPresent()) {
                 return sequence;
             }
@@ -92,16 +109,28 @@ final class UnacknowledgedEventFinder {
         return OptionalLong.empty();
     }
 
+    /** Returns true if the group needs an event before a sequence, even one that is trimmed. */
+    boolean needsEventBefore(long end, Demand demand, long startMillis) throws IOException {
+        long watermark = Math.min(end, reader.watermark(partitionId));
+        return find(
+                        demand,
+                        reader.since(startMillis),
+                        /* firstVersion= */ 0,
+                        Long.MAX_VALUE,
+                        watermark)
+                .isPresent();
+    }
+
     /** Reads backwards, because a group has acknowledged all events before an acknowledged one. */
-    private OptionalLong find(Demand demand, long firstVersion, long lastVersion)
+    private OptionalLong find(
+            Demand demand, EventReader events, long firstVersion, long lastVersion, long watermark)
             throws IOException {
         Search search = new Search(demand);
-        long watermark = reader.watermark(partitionId);
         long next = lastVersion;
         int count = 1; // the last event usually decides
         while (next != ScanRange.NO_MORE && next >= firstVersion && !search.isFinished) {
             ScanRange rest = new ScanRange(firstVersion, next, /* isBackwards= */ true);
-            next = reader.scanStream(streamId, key, rest, count, watermark, search);
+            next = events.scanStream(streamId, key, rest, count, watermark, search);
             count = PAGE_EVENTS;
         }
         return search.sequence;

@@ -66,6 +66,14 @@ public final class ConsumerLagCalculator {
         this.examinedBytes = new long[ends.length];
     }
 
+    /**
+     * Returns a calculator that counts trimmed events until compaction. For a consumer that has
+     * started after a trim, and has yet to pass its events, the lag is an upper bound.
+     */
+    public static ConsumerLagCalculator forAnyStart(NodeReader reader, long[] ends) {
+        return new ConsumerLagCalculator(reader.since(0), ends);
+    }
+
     public long lagOf(SubscriptionProgress progress) {
         return progress.positions().stream()
                 .mapToLong(at ->

@@ -150,7 +150,7 @@ final class LocalGroupCoordinatorTest {
                         new Class<?>[] {NodeReader.class},
                         (reader, method, arguments) ->
                                 switch (method.getName()) {
-                                    case "withoutRetries" -> reader;
+                                    case "withoutRetries", "since" -> reader;
                                     case "watermark" -> 1L;
                                     case "scanPartition" -> ScanRange.NO_MORE;
                                     default -> method.invoke(store.reader(), arguments);

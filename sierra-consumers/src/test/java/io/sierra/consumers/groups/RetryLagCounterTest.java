@@ -61,7 +61,7 @@ final class RetryLagCounterTest {
                     }
                 });
 
-        assertThat(lag.of(group)).isEqualTo(1 + EVENTS_PER_STREAM);
+        assertThat(lag.of(group, /* startMillis= */ 0)).isEqualTo(1 + EVENTS_PER_STREAM);
     }
 
     @Test
@@ -70,8 +70,8 @@ final class RetryLagCounterTest {
         ConsumerGroup mail = groupRetrying("d");
         RetryLagCounter lag = lagWith(_ -> clock.advance(Duration.ofMillis(500)));
 
-        assertThat(lag.of(audit)).isEqualTo(EVENTS_PER_STREAM + 2);
-        assertThat(lag.of(mail)).isEqualTo(EVENTS_PER_STREAM);
+        assertThat(lag.of(audit, /* startMillis= */ 0)).isEqualTo(EVENTS_PER_STREAM + 2);
+        assertThat(lag.of(mail, /* startMillis= */ 0)).isEqualTo(EVENTS_PER_STREAM);
     }
 
     /** Runs the check with which the store begins a read from cold storage. */
@@ -83,7 +83,7 @@ final class RetryLagCounterTest {
     private RetryLagCounter lagWith(Consumer<StreamId> beforeScan) {
         InvocationHandler handler =
                 (proxy, method, arguments) -> {
-                    if (method.getName().equals("withoutRetries")) {
+                    if (List.of("withoutRetries", "since").contains(method.getName())) {
                         return proxy;
                     }
                     if (method.getName().equals("scanStream")) {

@@ -5,10 +5,12 @@ import io.sierra.cluster.health.UserListTracker;
 import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.node.Cluster;
+import io.sierra.cluster.remote.ControlService.GroupResponder;
 import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -107,6 +109,14 @@ public final class FakeCluster implements Cluster {
 
     @Override
     public void onVisibilityRequest(IntConsumer listener) {}
+
+    @Override
+    public byte[] askGroups(int node, byte[] question) throws IOException {
+        throw new IOException("node " + node + " is not responding");
+    }
+
+    @Override
+    public void setGroupResponder(GroupResponder responder) {}
 
     @Override
     public UserListTracker userListTracker() {

@@ -27,7 +27,8 @@ final class FeedConsumerMetrics {
                         && Arrays.stream(node.partitionIds())
                                 .allMatch(id -> node.reader().cachedJumps(id) != null);
         long[] ends = node.reader().localOnly().watermarks(node.partitioning());
-        ConsumerLagCalculator lag = new ConsumerLagCalculator(node.reader().localOnly(), ends);
+        ConsumerLagCalculator lag =
+                ConsumerLagCalculator.forAnyStart(node.reader().localOnly(), ends);
         Map<Labels, Number> lags = new TreeMap<>();
         Map<Labels, Number> idleTimes = new TreeMap<>();
         pollers.statuses(nowNanos)

@@ -45,8 +45,10 @@ final class RejectionReasonRetention {
         int id = records.partitionId();
         Long sequence = parked.get(new Place(id, records.streamId().toString()));
         // Release 0.5.0 erased events without their reasons, which may still be stored.
+        // A trimmed event can stay parked until compaction.
         return sequence != null
-                && FirstEventReader.hasUnerasedEvent(node.reader(), id, sequence, watermark);
+                && FirstEventReader.hasUnerasedEvent(
+                        node.reader().since(0), id, sequence, watermark);
     }
 
     private Map<Place, Long> readParked() throws IOException {

@@ -133,7 +133,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
                 .forEach(id -> calls.ok("ETRIM " + id + " KEEP 1 FORCE"));
 
         assertThat(log()).containsOnlyOnce("secret");
-        assertThat(reasons(calls)).containsExactlyInAnyOrder("secret-of-kept", "later");
+        assertThat(reasons(calls)).containsExactlyInAnyOrder("secret-of-kept", "later", "");
 
         clock.shift(Duration.ofDays(2));
         assertThat(reasonsInFiles("kept", "trimmed", "twice")).containsOnly("kept");
@@ -197,7 +197,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
                 .clean(System.currentTimeMillis() + Duration.ofDays(1).toMillis());
 
         assertThat(log()).containsOnlyOnce("secret");
-        assertThat(reasons(calls)).containsExactly("secret-of-{a}kept");
+        assertThat(reasons(calls)).containsExactlyInAnyOrder("secret-of-{a}kept", "", "");
     }
 
     @ParameterizedTest

@@ -7,6 +7,7 @@ import io.sierra.consumers.groups.ParkedStreamFinder;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
@@ -91,15 +92,15 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"RETRY, BEFORE 3", "SKIP, BEFORE 3", "RETRY, ALL"})
-    void explicitTrim_removesParkedEvent_andGroupResumesAfterIt(String how, String trim)
-            throws Exception {
+    @CsvSource({"RETRY, BEFORE 3, 2", "SKIP, BEFORE 3, 3", "RETRY, ALL, 2"})
+    void explicitTrim_removesParkedEvent_whichTheGroupCanStillRetry(
+            String how, String trim, long firstVersion) throws Exception {
         park("größe", 2);
         calls.ok("ETRIM größe " + trim + " FORCE");
         calls.repeat(2, "EAPPEND größe Poison");
 
         assertThat(calls.ok("EGROUP g " + how + " größe").number()).isEqualTo(1);
-        consume(3, 4);
+        consume(LongStream.rangeClosed(firstVersion, 4).toArray());
 
         calls.ok("ERETAIN größe EVENTS 1");
         calls.append("größe", 12);
@@ -113,6 +114,6 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
         calls.ok("EGROUP g RETRY");
         assertThat(new ParkedStreamFinder(server.node()).firstNeededSequences()).hasSize(1);
 
-        consume();
+        consume(2);
     }
 }

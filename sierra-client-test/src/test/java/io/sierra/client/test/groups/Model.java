@@ -154,13 +154,17 @@ final class Model {
         holders.values().removeIf(worker::equals);
     }
 
-    /** Runs the application's handler. */
+    /** Runs the application's handler, which deletes some streams before it succeeds or fails. */
     void handle(Delivery delivery) {
         TrackedEvent event = delivery.event;
         Rule.STREAM_ORDER.check(
                 event.version == 0 || find(event.stream, event.version - 1L).isDone,
                 event,
                 "overtakes its predecessor");
+        if (event.sequence % 3 == 0) {
+            note("%s is deleted", event.stream);
+            log.trim(StreamId.of(event.stream));
+        }
         delivery.end(event.script.isEmpty() ? usualOutcome : event.script.remove());
         if (delivery.outcome() != Outcome.SUCCESS) {
             possiblyDelayed.add(event.stream);

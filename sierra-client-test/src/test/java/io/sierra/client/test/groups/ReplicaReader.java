@@ -93,7 +93,7 @@ final class ReplicaReader implements StubReader {
                         Optional.empty());
     }
 
-    private static long scan(
+    private long scan(
             List<StoredEvent> events, long end, ScanRange range, long count, EventVisitor visitor) {
         long last = Math.min(range.last(), end - 1);
         long next = range.isBackwards() ? last : range.first();
@@ -102,7 +102,10 @@ final class ReplicaReader implements StubReader {
             if (left == 0) {
                 return next;
             }
-            left = visitor.onEvent(events.get((int) next)) ? left - 1 : 0;
+            StoredEvent event = events.get((int) next);
+            if (!log.isHidden(event, range.startMillis())) {
+                left = visitor.onEvent(event) ? left - 1 : 0;
+            }
             next += range.isBackwards() ? -1 : 1;
         }
         return ScanRange.NO_MORE;

@@ -24,6 +24,10 @@ final class SharedLog {
     final Partitioning partitioning;
     private final Map<Integer, List<StoredEvent>> partitions = new HashMap<>();
     private final Map<Key, List<StoredEvent>> streams = new HashMap<>();
+
+    /** When each trimmed event was trimmed. The log has no tombstones, and is never compacted. */
+    private final Map<EventId, Long> trimMillis = new HashMap<>();
+
     private long size;
 
     private record Key(StreamId stream, PartitionKey partitionKey) {}
@@ -48,6 +52,18 @@ final class SharedLog {
 
     List<StoredEvent> stream(StreamId id, PartitionKey key) {
         return streams.computeIfAbsent(new Key(id, key), _ -> new ArrayList<>());
+    }
+
+    /** Trims all events that a stream has now. */
+    void trim(StreamId id) {
+        long nowMillis = System.currentTimeMillis();
+        stream(id, id.defaultPartitionKey())
+                .forEach(event -> trimMillis.putIfAbsent(event.id(), nowMillis));
+    }
+
+    /** Returns true if a trim before a reader's start hides an event. */
+    boolean isHidden(StoredEvent event, long startMillis) {
+        return trimMillis.getOrDefault(event.id(), Long.MAX_VALUE) < startMillis;
     }
 
     AppendResult append(PartitionKey key, List<NewEvent> events) {

@@ -159,7 +159,8 @@ public abstract class AbstractGroupMember implements GroupMember {
     /** Returns a reader for one batch of retries. */
     public final RetryReader retryReader(
             RetryQuota offer, EventFilter wanted, RetryReader.Sink sink) {
-        return new RetryReader(groups.node(), wanted, offer, sink, unreadableRetries, clock);
+        return new RetryReader(
+                groups.node(), startMillis, wanted, offer, sink, unreadableRetries, clock);
     }
 
     /** Acknowledges events, and has the group store a finished batch of retries. Never blocks. */
@@ -171,7 +172,7 @@ public abstract class AbstractGroupMember implements GroupMember {
 
     /** See {@link GroupManager#storeRejections}. Blocks. */
     public final boolean storeRejections(RejectedPage page) throws GroupException, IOException {
-        return groups.storeRejections(groupName, this, page);
+        return groups.storeRejections(groupName, this, startMillis, page);
     }
 
     public final String groupName() {

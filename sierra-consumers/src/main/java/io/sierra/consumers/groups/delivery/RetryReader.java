@@ -96,6 +96,7 @@ public final class RetryReader {
 
     RetryReader(
             Node node,
+            long startMillis,
             EventFilter filter,
             RetryQuota offer,
             Sink sink,
@@ -103,7 +104,7 @@ public final class RetryReader {
             ConsumerClock clock) {
         this.clock = clock;
         this.node = node;
-        this.reader = node.reader().withoutRetries();
+        this.reader = node.reader().since(startMillis).withoutRetries();
         this.filter = filter;
         this.offer = offer;
         this.batch = new RetryBatchBuilder(sink);

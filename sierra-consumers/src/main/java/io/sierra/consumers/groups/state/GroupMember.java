@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A consumer on this node that belongs to a consumer group, as the group's coordinator sees it: the
  * coordinator assigns it partitions and collects its progress. Only the group's thread calls these
- * methods. Instructions take effect asynchronously, in the order of the calls.
+ * methods, except that any thread may read the progress. Instructions take effect asynchronously,
+ * in the order of the calls.
  */
 public interface GroupMember {
     /**

@@ -88,7 +88,7 @@ public record GroupPartitionState(long next, @Nullable UUID owner, PartitionFail
         return new GroupPartitionState(next, owner, newFailures);
     }
 
-    GroupPartitionState movedTo(long acknowledged) {
+    public GroupPartitionState movedTo(long acknowledged) {
         long newNext = Math.max(next, acknowledged);
         return new GroupPartitionState(newNext, owner, failures.clearSuspectsBefore(acknowledged));
     }

@@ -102,7 +102,14 @@ final class RetryReaderTest {
                         /* hasResuming= */ true,
                         /* hadProbe= */ false,
                         startsWithLongestDue);
-        return new RetryReader(node, filter, offer, sink, new HashMap<>(), new ManualClock())
+        return new RetryReader(
+                        node,
+                        /* startMillis= */ 0,
+                        filter,
+                        offer,
+                        sink,
+                        new HashMap<>(),
+                        new ManualClock())
                 .read(maxEvents, load, _ -> end);
     }
 

@@ -126,7 +126,7 @@ final class SubscriptionsCommand extends EventLoopCommand {
             ConfirmedPartitions confirmed = ConfirmedPartitions.await(client.node(), guard);
             long[] ends = client.node().reader().watermarks(client.node().partitioning());
             ConsumerLagCalculator calculator =
-                    new ConsumerLagCalculator(client.node().reader(), ends);
+                    ConsumerLagCalculator.forAnyStart(client.node().reader(), ends);
             Function<SubscriptionProgress, OptionalLong> lag =
                     progress ->
                             confirmed.covers(progress)

@@ -250,7 +250,8 @@ final class FeedWorkersRandomTest {
         }
 
         /**
-         * Deletes a stream once it is parked. The next generation of the stream must be handled.
+         * Deletes a stream once it is parked, and retries it. The next generation of the stream
+         * must be handled.
          */
         private void deleteDoomedStream() throws IOException {
             if (deleted.isEmpty() && parked.contains(doomed)) {
@@ -260,6 +261,9 @@ final class FeedWorkersRandomTest {
                         .filter(event -> event.stream().equals(doomed.stream()))
                         .forEach(deleted::add);
                 open.add(new Event(doomed.stream(), EVENTS / STREAMS));
+            }
+            if (parked.contains(doomed)) {
+                call("EGROUP", group, "RETRY", doomed.stream());
             }
         }
 
@@ -314,10 +318,11 @@ final class FeedWorkersRandomTest {
                     }
                     return;
                 }
-                if (event.equals(doomed) || random.nextInt(6) == 0) {
+                boolean parks = event.equals(doomed) && deleted.isEmpty();
+                if (parks || random.nextInt(6) == 0) {
                     rejected.add(event.stream());
                     String choice =
-                            event.equals(doomed)
+                            parks
                                     ? " PARK"
                                     : random.nextBoolean() ? "" : " DELAY " + random.nextInt(200);
                     rejections.append(

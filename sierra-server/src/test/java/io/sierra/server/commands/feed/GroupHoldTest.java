@@ -213,7 +213,7 @@ final class GroupHoldTest {
         append(0, "x0");
         append(1, "y0");
         holdNextPage();
-        client.run("ETRIM", "x", "ALL", "PARTITION_KEY", KEYS.getFirst(), "FORCE");
+        UndeliverableTrim.of(server.node(), "x").withKey(KEYS.getFirst()).all();
         b.poll(client);
 
         assertThat(a.poll(client, "HOLD", 1, "y").names()).doesNotContain("x0");

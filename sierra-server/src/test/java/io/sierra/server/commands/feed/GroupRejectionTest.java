@@ -319,7 +319,7 @@ final class GroupRejectionTest {
         append("x0", "x1");
         a.poll(client, reject(a.poll(client).events().getFirst(), "bad", "PARK"));
 
-        client.run("ETRIM", "x", "KEEP", 1, "FORCE");
+        UndeliverableTrim.of(server.node(), "x").before(1);
 
         assertThat(listed("set_aside")).isEmpty();
         await("the stream continues after its tombstone", () -> next().names().contains("x1"));
@@ -329,7 +329,7 @@ final class GroupRejectionTest {
     void rejectionOfADeletedEvent_doesNotAcknowledgeTheRestOfItsStream() throws IOException {
         append("x0", "x1");
         JsonNode event = a.poll(client).events().getFirst();
-        client.run("ETRIM", "x", "KEEP", 1, "FORCE");
+        UndeliverableTrim.of(server.node(), "x").before(1);
 
         assertThat(a.poll(client, reject(event, "bad", "PARK")).names()).contains("x1");
     }
@@ -431,7 +431,7 @@ final class GroupRejectionTest {
     void rejectionInADeletedStream_repeatsNoOtherEvent() throws IOException {
         append("y0", "x0", "y1", "x1");
         JsonNode event = a.poll(client).events().get(1);
-        client.run("ETRIM", "x", "ALL", "FORCE");
+        UndeliverableTrim.of(server.node(), "x").all();
         append("x2");
 
         assertThat(a.poll(client, reject(event, "gone", "PARK")).names())
@@ -446,7 +446,7 @@ final class GroupRejectionTest {
         append("y0");
         assertThat(a.poll(client, reject(event, "bad", "DELAY", 0)).names())
                 .containsExactly("y0", "x0");
-        client.run("ETRIM", "x", "KEEP", 1, "FORCE");
+        UndeliverableTrim.of(server.node(), "x").before(1);
 
         List<String> streams =
                 new ArrayList<>(a.poll(client, reject(event, "bad", "DELAY", 0)).streams());

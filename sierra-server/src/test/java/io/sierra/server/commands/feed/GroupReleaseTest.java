@@ -219,7 +219,7 @@ final class GroupReleaseTest {
     void releaseOfADeletedEvent_continuesItsStream() throws IOException {
         append("x0", "x1");
         Page page = a.poll(client);
-        client.run("ETRIM", "x", "KEEP", 1, "FORCE");
+        UndeliverableTrim.of(server.node(), "x").before(1);
 
         assertThat(a.poll(client, releaseFrom(page, 0)).names())
                 .containsExactly("x1", "StreamTrimmed");

@@ -352,8 +352,8 @@ final class GroupRetryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"EGROUP g SKIP bad", "ETRIM bad KEEP 2 FORCE PARTITION_KEY " + KEY})
-    void streamWithItsOwnKeyAndLargeEvents_continuesWithoutItsFailedEvent(String command)
+    @ValueSource(booleans = {false, true})
+    void streamWithItsOwnKeyAndLargeEvents_continuesWithoutItsFailedEvent(boolean isTrimmed)
             throws IOException {
         for (int i = 0; i < 3; i++) {
             client.run(
@@ -368,7 +368,11 @@ final class GroupRetryTest {
         }
         parkAll();
 
-        client.run((Object[]) command.split(" ", -1));
+        if (isTrimmed) {
+            UndeliverableTrim.of(server.node(), "bad").withKey(KEY).before(1);
+        } else {
+            client.run("EGROUP", "g", "SKIP", "bad");
+        }
 
         List<String> names = new ArrayList<>();
         while (!names.contains("E2")) {

@@ -3,10 +3,12 @@ package io.sierra.server.commands.feed;
 import static io.sierra.server.commands.feed.GroupRejectionTest.reject;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.sierra.cluster.Node;
 import io.sierra.consumers.groups.GroupException;
 import io.sierra.consumers.groups.GroupManager;
 import io.sierra.consumers.groups.LaggingGroupFinder;
+import io.sierra.consumers.groups.LaggingGroupFinder.Cause;
 import io.sierra.consumers.groups.LaggingGroupFinder.LaggingGroup;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.state.ConsumerClock;
@@ -23,14 +25,19 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that ETRIM keeps the events that a consumer group has yet to acknowledge. */
+/** Tests that ETRIM keeps the events that a consumer group could miss. */
 @IntegrationTest
 final class TrimBeforeGroupTest {
+    private static final String STOPPED = "No member is running in 'g': ";
+    private static final String BEHIND = "The backlog of 'g' is older than half of erase.delay_ms";
+
     private final GroupConsumer worker = new GroupConsumer("worker");
+    private final ManualClock time = new ManualClock();
     private final Queue<Step> duringPauses = new ConcurrentLinkedQueue<>();
 
     /** If set, a second passes whenever the clock is read. */
@@ -46,7 +53,6 @@ final class TrimBeforeGroupTest {
 
     /** Runs a step instead of sleeping. No time passes otherwise, so no checkpoint becomes due. */
     private final class ScriptedClock implements ConsumerClock {
-        private final ManualClock time = new ManualClock();
 
         @Override
         public long nanoTime() {
@@ -94,46 +100,143 @@ final class TrimBeforeGroupTest {
         return trimmer.run((Object[]) ("ETRIM " + arguments).split(" ")).get("events").number();
     }
 
-    private void assertRejected(String arguments, String groups) throws IOException {
+    private void assertRejected(String arguments, String... causes) throws IOException {
         assertThat(trimmer.error((Object[]) ("ETRIM " + arguments).split(" ")))
                 .startsWith("UNACKED ")
-                .contains(": " + groups + ". Try again");
+                .contains(causes)
+                .endsWith("add FORCE");
+    }
+
+    private void ageTheBacklog() {
+        time.advance(Duration.ofMillis(server.node().storeStatus().eraseDelayMillis() * 2 / 3));
     }
 
     @Test
-    void trim_removesOnlyAcknowledgedEvents_unlessForced() throws IOException {
+    void stoppedGroup_keepsItsUnacknowledgedEvents_unlessForced() throws IOException {
         worker.poll(client, "COUNT", 1);
-        worker.poll(client, "COUNT", 1);
+        worker.poll(client, "LEAVE");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRejected("cart BEFORE 2", "'g'");
-        assertRejected("cart KEEP 0", "'g'");
-        assertRejected("cart ALL", "'g'");
+        assertRejected("cart BEFORE 2", STOPPED);
+        assertRejected("cart KEEP 0", STOPPED);
+        assertRejected("cart ALL", STOPPED);
         assertThat(trim("cart ALL FORCE")).isEqualTo(2);
     }
 
     @Test
+    void runningGroups_permitTheTrimAtOnce_andReceiveTheEvents() throws IOException {
+        worker.poll(client, "COUNT", 1);
+        client.run("EFEED", "GROUP", "audit", "a", "ACK", "", "COUNT", 1);
+        duringPauses.add(() -> {});
+
+        assertThat(trim("cart ALL")).isEqualTo(3);
+
+        assertThat(duringPauses).as("no pause").hasSize(1);
+        assertThat(worker.poll(client, "COMPLETE").names())
+                .containsExactly("Filled", "CheckedOut", "StreamTrimmed");
+    }
+
+    @Test
+    void oldBacklog_blocksTheStreams_thatAreNeitherAcknowledgedNorInFlight() throws IOException {
+        client.append("begun", "Created");
+        client.append("waiting", "Created");
+        client.append("begun", "CheckedOut");
+        worker.poll(client, "COUNT", 3);
+        ageTheBacklog();
+        assertThat(worker.poll(client, "COUNT", 1).streams()).containsExactly("begun");
+
+        assertThat(trim("cart ALL")).isEqualTo(3);
+        assertThat(trim("begun ALL")).isEqualTo(2);
+        assertRejected("waiting ALL", BEHIND);
+    }
+
+    @Test
+    void oldBacklog_permitsTheTrimOfAStream_thatIsHeldOrRetried() throws IOException {
+        client.append("retried", "Created");
+        List<JsonNode> events = worker.poll(client).events();
+        Object[] hold = {"HOLD", events.getFirst().get("partition_id"), "cart", "COUNT", 1};
+        Object[] options =
+                Stream.of(
+                                reject(events.getFirst(), "", "RELEASE"),
+                                reject(events.getLast(), "down", "DELAY", 0),
+                                hold)
+                        .flatMap(Stream::of)
+                        .toArray();
+        assertThat(worker.poll(client, options).streams()).containsExactly("retried");
+        client.append("waiting", "Created");
+        ageTheBacklog();
+
+        assertThat(trim("cart ALL")).isEqualTo(3);
+        assertThat(trim("retried ALL")).isOne();
+        assertRejected("waiting ALL", BEHIND);
+    }
+
+    @Test
+    void oldBacklog_ofAnotherGroup_blocksTheTrimOfAWorker() throws IOException {
+        client.append("begun", "CheckedOut");
+        worker.poll(client, "COUNT", 1);
+        client.run("EFEED", "GROUP", "shipping", "a", "ACK", "");
+        ageTheBacklog();
+
+        assertRejected("begun ALL", BEHIND);
+    }
+
+    @Test
     void trim_ignoresEventsThatTheFilterExcludes() throws IOException {
-        client.run("EFEED", "GROUP", "orders", "a", "ACK", "", "STREAMPREFIX", "order-");
-        client.run("EFEED", "GROUP", "late", "a", "ACK", "", "FROM", "LATEST");
+        client.run("EFEED", "GROUP", "orders", "a", "ACK", "", "STREAMPREFIX", "order-", "LEAVE");
+        client.run("EFEED", "GROUP", "late", "a", "ACK", "", "FROM", "LATEST", "LEAVE");
         client.run("EGROUP", "unstarted", "MAXDELIVERIES", 5);
-        worker.poll(client, "NAMES", 1, "Filled");
+        worker.poll(client, "NAMES", 1, "Filled", "LEAVE");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRejected("cart ALL", "'g'");
+        assertRejected("cart ALL", STOPPED);
+        worker.poll(client, "NAMES", 1, "Filled");
         worker.poll(client, "NAMES", 1, "Filled", "LEAVE");
         assertThat(trim("cart ALL")).isEqualTo(2);
     }
 
     @Test
-    void trim_keepsParkedEvents_untilTheGroupIsDeleted() throws IOException {
+    void trim_keepsParkedEvents_untilTheyAreRetried() throws IOException {
         worker.poll(client, reject(worker.poll(client).events().get(1), "failed", "PARK"));
-        worker.poll(client, "LEAVE");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRejected("cart KEEP 1", "'g'");
-        client.run("EGROUP", "g", "DELETE");
+        assertRejected("cart KEEP 1", "The stream is parked in 'g': ");
+        client.run("EGROUP", "g", "RETRY", "cart");
         assertThat(trim("cart ALL")).isEqualTo(2);
+    }
+
+    @Test
+    void trim_keepsDelayedEvents_untilTheyAreDue() throws IOException {
+        JsonNode event = worker.poll(client).events().getFirst();
+        worker.poll(client, reject(event, "failed", "DELAY", 60_000));
+
+        assertRejected("cart ALL", "The stream waits for a retry in 'g': ");
+        time.advance(Duration.ofMinutes(1));
+        assertThat(trim("cart ALL")).isEqualTo(3);
+    }
+
+    @Test
+    void runningGroup_keepsItsReceipts_whichNoTrimDelivers() throws IOException {
+        client.append("request:1", "RequestCompleted");
+        worker.poll(client, "COUNT", 1);
+
+        assertRejected("request:1 ALL", "Events are unacknowledged in 'g', and receipts");
+    }
+
+    @Test
+    void runningGroup_blocksTheTrim_untilEveryNodeDeliversTrims() throws Exception {
+        worker.poll(client, "COUNT", 1);
+        InvocationHandler handler =
+                (_, method, arguments) ->
+                        method.getName().equals("deliversTrims")
+                                ? Boolean.FALSE
+                                : method.invoke(server.node(), arguments);
+        StreamId cart = StreamId.of("cart");
+
+        try (GroupManager groups = new GroupManager(proxyOf(handler))) {
+            assertThat(groups.newLaggingGroupFinder(cart, cart.defaultPartitionKey()).find(2))
+                    .containsExactly(new LaggingGroup("g", Cause.OLD_RELEASE));
+        }
     }
 
     @Test
@@ -146,14 +249,16 @@ final class TrimBeforeGroupTest {
         worker.poll(client, "FILTERVERSION", 1, "NAMES", 1, "Created");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRejected("cart KEEP 1", "'g'");
+        assertRejected("cart KEEP 1", "The filter of 'g' is rolled back");
     }
 
     @Test
     void trimKeep_waitsForTheGroup_andKeepsNewerEvents() throws IOException {
         worker.poll(client);
         duringPauses.add(() -> client.append("cart", "Reopened"));
-        duringPauses.add(() -> worker.poll(client));
+        duringPauses.add(() -> worker.poll(client, "LEAVE"));
+        client.run("XGROUP", "CREATE", "cart", "jobs", 0);
+        duringPauses.add(() -> client.run("XGROUP", "DESTROY", "cart", "jobs"));
 
         assertThat(trim("cart KEEP 0")).isEqualTo(3);
     }
@@ -162,9 +267,11 @@ final class TrimBeforeGroupTest {
     void trimAll_alsoWaitsForEventsThatAreAppendedMeanwhile() throws IOException {
         worker.poll(client);
         duringPauses.add(() -> client.append("cart", "Reopened"));
-        duringPauses.add(() -> worker.poll(client));
+        duringPauses.add(() -> worker.poll(client, "LEAVE"));
+        client.run("XGROUP", "CREATE", "cart", "jobs", 0);
+        duringPauses.add(() -> client.run("XGROUP", "DESTROY", "cart", "jobs"));
 
-        assertRejected("cart ALL", "'g'");
+        assertRejected("cart ALL", STOPPED);
     }
 
     @Test
@@ -174,14 +281,14 @@ final class TrimBeforeGroupTest {
         duringPauses.add(() -> {});
         isSlow.set(true);
 
-        assertRejected("cart ALL", "'g'");
+        assertRejected("cart ALL", STOPPED);
         assertThat(duringPauses).as("no pause").hasSize(1);
     }
 
     @Test
     void laterLookups_reloadOnlyTheLaggingGroups() throws GroupException, IOException {
         client.run("EFEED", "GROUP", "orders", "a", "ACK", "", "STREAMPREFIX", "order-");
-        client.run("EFEED", "GROUP", "returns", "a", "ACK", "", "NAMES", 1, "Returned");
+        client.run("EFEED", "GROUP", "returns", "a", "ACK", "", "NAMES", 1, "Returned", "LEAVE");
         StreamId cart = StreamId.of("cart");
         List<int[]> barriers = new ArrayList<>();
         try (GroupManager groups = new GroupManager(nodeThatRecords(barriers))) {
@@ -208,6 +315,10 @@ final class TrimBeforeGroupTest {
                     }
                     return method.invoke(server.node(), arguments);
                 };
+        return proxyOf(handler);
+    }
+
+    private static Node proxyOf(InvocationHandler handler) {
         return (Node)
                 Proxy.newProxyInstance(
                         Node.class.getClassLoader(), new Class<?>[] {Node.class}, handler);
@@ -224,10 +335,9 @@ final class TrimBeforeGroupTest {
         client.append("invoice-1", "Sent");
 
         assertThat(trim("cart ALL")).isEqualTo(3);
-        assertThat(trimmer.error("ETRIM", "invoice-1", "ALL")).startsWith("UNACKED ");
-        assertThat(trimmer.error("ETRIM", "order-1", "ALL"))
-                .startsWith("UNACKED the consumer group 'g' may need the events")
-                .contains("FILTERVERSION. Run a member until it acknowledges an event");
+        assertThat(trim("invoice-1 ALL")).isOne();
+        assertRejected(
+                "order-1 ALL", "The filter of 'g' was changed without a higher FILTERVERSION");
 
         worker.poll(client, "STREAMPREFIX", "invoice-", "BLOCK", 30_000);
         worker.poll(client, "STREAMPREFIX", "invoice-");
@@ -240,9 +350,7 @@ final class TrimBeforeGroupTest {
         server.appendUnchecked(
                 state.toString(), state.defaultPartitionKey(), "GroupChanged", "{\"after\":7}");
 
-        assertThat(trimmer.error("ETRIM", "cart", "ALL"))
-                .startsWith("UNACKED the consumer group 'g' may need the events")
-                .contains("is lost or too large to load. Delete the group with EGROUP");
+        assertRejected("cart ALL", "The state of 'g' is lost or too large to load");
 
         client.run("EGROUP", "g", "DELETE");
         assertThat(trim("cart ALL")).isEqualTo(3);
@@ -254,7 +362,7 @@ final class TrimBeforeGroupTest {
         assertThat(trim("cart KEEP 2")).isOne();
 
         client.run("EGROUP", "g", "FROM", 0);
-        assertRejected("cart KEEP 1", "'g'");
+        assertRejected("cart KEEP 1", STOPPED);
     }
 
     @Test
@@ -271,27 +379,31 @@ final class TrimBeforeGroupTest {
     void trim_keepsPendingAndUndeliveredRedisEntries() throws IOException {
         client.run("XGROUP", "CREATE", "cart", "jobs", 0);
         client.run("XGROUP", "CREATE", "cart", "late", "$");
-        assertRejected("cart KEEP 2", "'jobs'");
+        assertRejected("cart KEEP 2", "pending in 'jobs': ");
 
         client.run("XREADGROUP", "GROUP", "jobs", "a", "COUNT", 1, "NOACK", "STREAMS", "cart", ">");
         client.run("XREADGROUP", "GROUP", "jobs", "a", "STREAMS", "cart", ">");
 
         assertThat(trim("cart KEEP 2")).isOne();
-        assertRejected("cart ALL", "'jobs'");
+        assertRejected("cart ALL", "pending in 'jobs': ");
     }
 
     @Test
     void error_namesOnlyTheGroupsThatTheUserMaySee() throws IOException {
-        worker.poll(client);
+        worker.poll(client, "LEAVE");
+        client.run("EFEED", "GROUP", "other", "a", "ACK", "", "LEAVE");
         client.run("XGROUP", "CREATE", "cart", "jobs", 0);
-        assertRejected("cart ALL", "'g', 'jobs'");
+        assertRejected("cart ALL", "running in 'g', 'other': ", "pending in 'jobs': ");
 
-        client.run("ACL", "SETUSER", "owner", "on", ">secret", "~cart*", "+@all");
+        client.run("ACL", "SETUSER", "owner", "on", ">secret", "~cart*", "~$group-g", "+@all");
         client.run("ACL", "SETUSER", "writer", "on", ">secret", "%W~cart*", "+@all");
 
         trimmer.run("AUTH", "owner", "secret");
-        assertRejected("cart ALL", "'jobs' and 1 more");
+        assertRejected("cart ALL", "running in 'g' and 1 more: ", "pending in 'jobs': ");
         trimmer.run("AUTH", "writer", "secret");
-        assertRejected("cart ALL", "2 that this user may not see");
+        assertRejected(
+                "cart ALL",
+                "running in 2 groups that this user may not see",
+                "pending in a group that this user may not see");
     }
 }
