@@ -80,19 +80,6 @@ record FeedEvent(
         return MetadataJsonCodec.read(new String(payload, UTF_8));
     }
 
-    StoredEvent toStoredEvent() {
-        return new StoredEvent(
-                UUID.fromString(id),
-                partition,
-                sequence,
-                version,
-                timestampMillis,
-                stream,
-                name,
-                metadata,
-                payload);
-    }
-
     int hash() {
         UUID uuid = UUID.fromString(id);
         return EventHash.of(

@@ -4,6 +4,7 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.id.SystemStreamKind;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,9 +28,13 @@ final class FeedRequestSender {
         this.config = config;
     }
 
-    /** Requests an empty page, whose token has the filter hash and the partition count. */
+    /**
+     * Requests an empty page, which has the filter hash, the partition count, and the start that a
+     * new connector gets.
+     */
     CompletableFuture<FeedPage> latest() {
-        return send("FROM", "LATEST");
+        return sendWithFallback(
+                List.of("AFTER", "", "FROM", "LATEST"), List.of("SINCE", "FIRST", "DRYRUN"));
     }
 
     /** Fails with {@code NOPERM} unless the user can read all streams with these prefixes. */
@@ -42,22 +47,52 @@ final class FeedRequestSender {
         return client.command("EFEED", words.toArray());
     }
 
-    CompletableFuture<FeedPage> after(FeedToken token, boolean blocks) {
-        List<Object> options = new ArrayList<>(List.of("AFTER", token.encode()));
-        options.addAll(List.of("NAME", config.consumerName(), "COUNT", PAGE_EVENTS));
+    /** Requests the next page, and fails with {@code EXPIRED} at a gap that is not accepted. */
+    CompletableFuture<FeedPage> completePage(SourceOffsets offsets, boolean blocks) {
+        List<Object> options = optionsAfter(offsets.position());
+        options.add("COMPLETE");
         if (blocks) {
             options.addAll(List.of("BLOCK", BLOCK_MILLIS));
         }
-        return send(options.toArray());
+        List<Object> gapOptions = new ArrayList<>(List.of("SINCE", offsets.startMillis()));
+        Instant allowedUntil = config.allowedUntil();
+        if (allowedUntil != null) {
+            gapOptions.addAll(List.of("ALLOWEXPIRED", allowedUntil.toEpochMilli()));
+        }
+        return sendWithFallback(options, gapOptions);
     }
 
-    private CompletableFuture<FeedPage> send(Object... options) {
-        List<Object> words = new ArrayList<>(List.of(options));
+    /** Requests the next page, which may pass any gap. */
+    CompletableFuture<FeedPage> pageWithGaps(SourceOffsets offsets) {
+        return sendWithFallback(
+                optionsAfter(offsets.position()), List.of("SINCE", offsets.startMillis()));
+    }
+
+    private List<Object> optionsAfter(FeedToken token) {
+        List<Object> options = new ArrayList<>(List.of("AFTER", token.encode()));
+        options.addAll(List.of("NAME", config.consumerName(), "COUNT", PAGE_EVENTS));
+        return options;
+    }
+
+    /** Repeats the request without {@code gapOptions} if a node of 0.11.0 rejects them. */
+    private CompletableFuture<FeedPage> sendWithFallback(
+            List<Object> options, List<Object> gapOptions) {
+        List<Object> all = new ArrayList<>(gapOptions);
+        all.addAll(options);
+        return send(all)
+                .exceptionallyCompose(failure ->
+                        StoreErrorTranslator.isSinceUnknown(failure.getCause())
+                                ? send(options)
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<FeedPage> send(List<Object> options) {
+        List<Object> words = new ArrayList<>(options);
         List<String> prefixes = config.getList(SourceConfig.STREAM_PREFIXES);
         List<String> names = new ArrayList<>(config.getList(SourceConfig.EVENT_NAMES));
-        if (config.publishesDeletions() && !prefixes.isEmpty()) {
+        if (config.needsTombstones() && !prefixes.isEmpty()) {
             words.add("ERASURES");
-        } else if (config.publishesDeletions() && !names.isEmpty()) {
+        } else if (config.needsTombstones() && !names.isEmpty()) {
             names.addAll(SystemStreamKind.ERASED.eventNames()); // ERASURES needs a prefix
         }
         for (String prefix : prefixes) {

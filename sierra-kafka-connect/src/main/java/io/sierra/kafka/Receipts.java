@@ -14,12 +14,7 @@ final class Receipts {
     /** A key can be any stream id, and an application can have its own events with this name. */
     static boolean isReceipt(FeedEvent event) {
         return event.name().equals(EVENT_NAME)
-                && (isUnderPrefix(event.stream())
+                && (event.stream().startsWith(STREAM_PREFIX)
                         || event.payloadFields().keySet().containsAll(FIELDS));
-    }
-
-    /** Returns true for a stream id, or a prefix of ids, under the usual prefix of request keys. */
-    static boolean isUnderPrefix(String streams) {
-        return streams.startsWith(STREAM_PREFIX);
     }
 }

@@ -1,7 +1,6 @@
 package io.sierra.kafka;
 
 import io.sierra.client.SierraClient;
-import io.sierra.protocol.consumer.FeedToken;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -22,7 +21,8 @@ final class RecordReader {
     private final WarningSink warnings;
     private final FeedRequestSender requests;
     private final PermissionCheck permissions;
-    private final ExpiredEventsCheck expiry;
+    private final GapHandler gaps;
+    private final TildeTrimCheck tildeTrims;
     private final RecordMapper mapper;
 
     /** Null until the store has answered once. */
@@ -40,7 +40,8 @@ final class RecordReader {
         this.warnings = warnings;
         this.requests = new FeedRequestSender(client, config);
         this.permissions = new PermissionCheck(requests, config);
-        this.expiry = new ExpiredEventsCheck(client, config, warnings);
+        this.gaps = new GapHandler(config, warnings);
+        this.tildeTrims = new TildeTrimCheck(config, gaps);
         this.mapper = new RecordMapper(config);
     }
 
@@ -49,12 +50,14 @@ final class RecordReader {
         try {
             if (offsets == null) {
                 permissions.run();
-                offsets =
-                        SourceOffsets.load(storedOffsets, requests.latest().get().token(), filter);
+                offsets = SourceOffsets.load(storedOffsets, requests.latest().get(), filter);
             }
-            FeedToken start = offsets.position();
-            FeedPage page = readPage(start);
-            expiry.check(start, page);
+            FeedPage page = readPage(offsets);
+            // A permission can be revoked at any time, so a skipped event may be unreadable.
+            if (page.skipsSequencesAfter(offsets.position())) {
+                permissions.run();
+            }
+            tildeTrims.check(page, offsets.startMillis());
             isCaughtUp = page.isCaughtUp();
             return mapper.map(page, offsets);
         } catch (ExecutionException e) {
@@ -63,21 +66,20 @@ final class RecordReader {
         }
     }
 
-    /** A permission can be revoked at any time, so any gap in a page may hide unreadable events. */
-    private FeedPage readPage(FeedToken start) throws InterruptedException, ExecutionException {
-        FeedPage page;
+    private FeedPage readPage(SourceOffsets from) throws InterruptedException, ExecutionException {
         try {
-            page = requests.after(start, /* blocks= */ isCaughtUp).get();
+            return requests.completePage(from, /* blocks= */ isCaughtUp).get();
         } catch (ExecutionException e) {
-            if (StoreErrorTranslator.isUnreadablePrefix(e.getCause())) {
+            Throwable failure = Objects.requireNonNullElse(e.getCause(), e);
+            if (StoreErrorTranslator.isExpired(failure)) {
+                gaps.onExpired(String.valueOf(failure.getMessage()));
+                return requests.pageWithGaps(from).get();
+            }
+            if (StoreErrorTranslator.isUnreadablePrefix(failure)) {
                 permissions.run(); // names the missing rule
             }
             throw e;
         }
-        if (!page.gapsAfter(start).isEmpty()) {
-            permissions.run();
-        }
-        return page;
     }
 
     private void onFailure(Throwable failure) throws InterruptedException {
@@ -88,10 +90,8 @@ final class RecordReader {
             Thread.sleep(RETRY_DELAY_MILLIS);
         } else if (!StoreErrorTranslator.isDiverged(failure)) {
             throw new ConnectException(StoreErrorTranslator.explain(failure).getMessage(), failure);
-        } else if (offsets != null && offsets.tryRewind()) {
-            // The store may have lost only events that were not published.
-            expiry.forgetTombstones();
-        } else {
+        } else if (offsets == null || !offsets.tryRewind()) {
+            // A rewind suffices if the store has lost only events that were not published.
             // The rest of the server's message is a remedy for read models.
             String cause = StoreErrorTranslator.messageOf(failure).split("[;.] ", 2)[0];
             throw new ConnectException(

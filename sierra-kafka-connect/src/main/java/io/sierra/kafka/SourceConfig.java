@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.kafka.SourceFilter.TildeStreams;
 import io.sierra.protocol.consumer.StreamPrefixes;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +30,7 @@ final class SourceConfig extends AbstractConfig {
     static final String INCLUDE_TILDE_STREAMS = "sierra.include.tilde.streams";
     static final String FILTER_VERSION = "sierra.filter.version";
     static final String FAIL_ON_EXPIRED_EVENTS = "sierra.fail.on.expired.events";
+    static final String ALLOW_EXPIRED_UNTIL = "sierra.allow.expired.until";
     static final String TLS_ENABLED = "sierra.tls.enabled";
     static final String TLS_CA = "sierra.tls.ca.location";
     static final String TLS_KEYSTORE = "sierra.tls.keystore.location";
@@ -157,7 +160,14 @@ final class SourceConfig extends AbstractConfig {
                         notNull,
                         Importance.MEDIUM,
                         "Fails the task if events of the selected streams expire before they are"
-                                + " read. Set it to false to accept gaps.")
+                                + " read. Set it to false to log and accept all gaps.")
+                .define(
+                        ALLOW_EXPIRED_UNTIL,
+                        ConfigDef.Type.STRING,
+                        "",
+                        SourceConfig::checkOptionalTime,
+                        Importance.MEDIUM,
+                        "Accepts the gaps up to this time, which the task's error names.")
                 .define(
                         USERNAME,
                         ConfigDef.Type.STRING,
@@ -244,7 +254,18 @@ final class SourceConfig extends AbstractConfig {
         return "kafka-connect-" + name();
     }
 
-    boolean publishesDeletions() {
+    /** Returns the time up to which gaps are accepted, or null. */
+    @Nullable Instant allowedUntil() {
+        String time = getString(ALLOW_EXPIRED_UNTIL);
+        return time.isEmpty() ? null : Instant.parse(time);
+    }
+
+    /** Returns true if tombstones are published, or go to the {@link TildeTrimCheck}. */
+    boolean needsTombstones() {
+        return publishesDeletions() || tildeStreams() == TildeStreams.PUBLISHED;
+    }
+
+    private boolean publishesDeletions() {
         return !getString(DELETIONS_TOPIC).isEmpty();
     }
 
@@ -292,6 +313,21 @@ final class SourceConfig extends AbstractConfig {
     private static void checkOptionalTopic(String name, @Nullable Object value) {
         if (!Objects.equals(value, "")) {
             checkTopic(name, value);
+        }
+    }
+
+    private static void checkOptionalTime(String name, @Nullable Object value) {
+        require(
+                value instanceof String time && (time.isEmpty() || isTime(time)),
+                name,
+                "expected a time such as 2027-01-09T18:29:56.123Z");
+    }
+
+    private static boolean isTime(String text) {
+        try {
+            return Instant.parse(text).toEpochMilli() >= 0;
+        } catch (DateTimeParseException | ArithmeticException e) {
+            return false;
         }
     }
 

@@ -28,12 +28,14 @@ final class SourceOffsets {
 
     private final SourceFilter filter;
     private final String encodedFilter;
+    private final long startMillis;
     private final FeedToken published;
 
     /** Unlike {@link #published}, this position also passes the events that are not published. */
     private FeedToken passed;
 
-    private SourceOffsets(SourceFilter filter, FeedToken published) {
+    private SourceOffsets(SourceFilter filter, long startMillis, FeedToken published) {
+        this.startMillis = startMillis;
         this.filter = filter;
         this.encodedFilter = filter.encode();
         this.published = published;
@@ -43,18 +45,19 @@ final class SourceOffsets {
     /**
      * Reads the offsets that Connect has stored, and checks them against the store and the filter.
      *
-     * @param template any token of the store for the connector's filter
+     * @param latest the result of {@link FeedRequestSender#latest}
      */
-    static SourceOffsets load(OffsetStorageReader reader, FeedToken template, SourceFilter filter) {
-        int count = template.partitionCount();
+    static SourceOffsets load(OffsetStorageReader reader, FeedPage latest, SourceFilter filter) {
+        int count = latest.token().partitionCount();
         List<StoredOffset> stored = readAll(reader, count);
-        FeedToken published = FeedToken.atStart(template.filterHash(), count);
+        FeedToken published = FeedToken.atStart(latest.token().filterHash(), count);
         for (StoredOffset offset : stored) {
             requirePartitionCount(offset, count);
             published.next()[offset.partition()] = offset.next();
             published.hashes()[offset.partition()] = offset.hash();
         }
-        SourceOffsets offsets = new SourceOffsets(admit(filter, stored), published);
+        long startMillis = stored.isEmpty() ? latest.startMillis() : startOf(stored);
+        SourceOffsets offsets = new SourceOffsets(admit(filter, stored), startMillis, published);
         for (StoredOffset offset : stored) {
             SourceFilter recorded = offset.filter();
             if (recorded != null && filter.settingsWiderThan(recorded).isEmpty()) {
@@ -78,6 +81,11 @@ final class SourceOffsets {
             }
         }
         return offsets;
+    }
+
+    /** All offsets have the same start, except that an operator or 0.11.0 may have omitted it. */
+    private static long startOf(List<StoredOffset> stored) {
+        return stored.stream().mapToLong(StoredOffset::startMillis).max().orElse(0);
     }
 
     private static void requirePartitionCount(StoredOffset offset, int count) {
@@ -140,6 +148,11 @@ final class SourceOffsets {
         return filter;
     }
 
+    /** Returns the time of the connector's first start. Only earlier trims hide their events. */
+    long startMillis() {
+        return startMillis;
+    }
+
     /** Returns the position at which the next page starts. */
     FeedToken position() {
         return passed;
@@ -154,7 +167,11 @@ final class SourceOffsets {
             published.hashes()[event.partition()] = hash;
             offsets.add(
                     StoredOffset.after(
-                            event.sequence(), hash, published.partitionCount(), encodedFilter));
+                            event.sequence(),
+                            hash,
+                            published.partitionCount(),
+                            encodedFilter,
+                            startMillis));
         }
         passed = pageEnd;
         if (!offsets.isEmpty()) {

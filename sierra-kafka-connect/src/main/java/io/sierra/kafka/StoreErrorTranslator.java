@@ -27,14 +27,21 @@ final class StoreErrorTranslator {
         return codeOf(failure).equals("DIVERGED");
     }
 
-    static boolean isForbidden(@Nullable Throwable failure) {
-        return codeOf(failure).equals("NOPERM");
+    static boolean isExpired(Throwable failure) {
+        return codeOf(failure).equals("EXPIRED");
+    }
+
+    /** Returns true if a node is too old to have the option {@code SINCE}. */
+    static boolean isSinceUnknown(@Nullable Throwable failure) {
+        return failure != null
+                && codeOf(failure).equals("INVALIDARG")
+                && messageOf(failure).contains("but got 'SINCE'");
     }
 
     /** Tells a missing rule for a prefix from a missing permission to run the command. */
     static boolean isUnreadablePrefix(@Nullable Throwable failure) {
         return failure != null
-                && isForbidden(failure)
+                && codeOf(failure).equals("NOPERM")
                 && messageOf(failure).contains("STREAMPREFIX");
     }
 

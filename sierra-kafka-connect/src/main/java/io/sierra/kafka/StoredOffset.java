@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hash the hash of the event before {@code next}; unknown after an operator's edit
  * @param filter null in an offset of 0.8.0
+ * @param startMillis the time of the connector's first start; 0 in an offset from before 0.12.0
  */
 record StoredOffset(
         int partition,
@@ -23,6 +24,7 @@ record StoredOffset(
         int hash,
         long partitionCount,
         @Nullable SourceFilter filter,
+        long startMillis,
         List<SkippedSequenceRange> passed) {
 
     private static final String PARTITION = "partition";
@@ -31,6 +33,7 @@ record StoredOffset(
     private static final String EVENT_HASH = "event_hash";
     private static final String PARTITION_COUNT = "partition_count";
     private static final String FILTER = "filter";
+    private static final String SINCE = "since";
     private static final String PASSED = "passed";
 
     static Map<String, Integer> keyOf(int partition) {
@@ -38,13 +41,21 @@ record StoredOffset(
     }
 
     /** Returns the offset after an event. */
-    static Map<String, ?> after(long sequence, int hash, int partitionCount, String filter) {
+    static Map<String, ?> after(
+            long sequence, int hash, int partitionCount, String filter, long startMillis) {
         return Map.of(
-                NEXT_SEQUENCE, sequence + 1,
-                EVENT_SEQUENCE, sequence,
-                EVENT_HASH, hash,
-                PARTITION_COUNT, partitionCount,
-                FILTER, filter);
+                NEXT_SEQUENCE,
+                sequence + 1,
+                EVENT_SEQUENCE,
+                sequence,
+                EVENT_HASH,
+                hash,
+                PARTITION_COUNT,
+                partitionCount,
+                FILTER,
+                filter,
+                SINCE,
+                startMillis);
     }
 
     static Map<String, ?> withPassed(Map<String, ?> offset, List<SkippedSequenceRange> ranges) {
@@ -61,7 +72,13 @@ record StoredOffset(
         long hash = number(offset, EVENT_HASH);
         long count = number(offset, PARTITION_COUNT);
         long next = number(offset, NEXT_SEQUENCE);
-        if (key.size() != 1 || id < 0 || id >= count || next < 0 || hash != (int) hash) {
+        long start = offset.containsKey(SINCE) ? number(offset, SINCE) : 0;
+        if (key.size() != 1
+                || id < 0
+                || id >= count
+                || next < 0
+                || start < 0
+                || hash != (int) hash) {
             throw new ConnectException("The offset " + offset + " of " + key + " is out of range");
         }
         boolean isEdited =
@@ -74,6 +91,7 @@ record StoredOffset(
                 isEdited ? EventHash.UNKNOWN : (int) hash,
                 count,
                 filter == null ? null : SourceFilter.decode(filter.toString()),
+                start,
                 passed == null || isEdited
                         ? List.of()
                         : SkippedSequenceRange.decodeAll(passed.toString()));

@@ -2,6 +2,7 @@ package io.sierra.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.SystemStreams;
@@ -14,54 +15,88 @@ import org.junit.jupiter.params.provider.ValueSource;
 @SystemTest
 final class ExpiryCheckTest extends AbstractTaskTest {
     private static final String FAIL = "sierra.fail.on.expired.events";
+    private static final String UNTIL = "sierra.allow.expired.until";
+    private static final String TILDE = "sierra.include.tilde.streams";
 
     @Test
-    void deletedStreams_failTheTaskUntilTheGapIsAccepted() throws Exception {
-        worker.settings.put("sierra.stream.prefixes", "cart-");
+    void newOrResetConnector_startsAtWhatExists() throws Exception {
         appendAndDelete("cart-a{1}");
-        appendAndDelete("cart-b{1}");
-        call("EAPPEND", "cart-{2}", "E");
-        assertThatThrownBy(() -> publish(1)).hasMessageContainingAll("cart-a{1}", FAIL + "=false");
+        appendAndExpire("old-{1}", "old-");
+        call("EAPPEND", "cart-b{1}", "E");
+        assertThat(publish(1)).containsExactly("cart-b{1}");
 
-        worker.settings.put(FAIL, "false");
-        assertThat(publish(1)).containsExactly("cart-{2}");
-        assertThat(warnings()).singleElement().asString().contains("cart-a{1}", "cart-b{1}");
-
-        worker.settings.remove(FAIL);
-        call("EAPPEND", "cart-{3}", "E");
-        assertThat(publish(1)).containsExactly("cart-{3}");
-    }
-
-    @Test
-    void expiryOfPublishedOrUnselectedEvents_isNotReported() throws Exception {
-        worker.settings.put("sierra.stream.prefixes", "cart-");
-        worker.settings.put("sierra.event.names", "E");
-        call("EAPPEND", "cart-{1}", "E");
-        call("EAPPEND", "cart-{1}", "Unselected");
-        publish(1);
-        call("ETRIM", "cart-{1}", "ALL");
-        appendAndDelete("other-{1}");
-        appendAndDelete("cart-{2}~");
-        call("EAPPEND", "cart-{3}", "E");
-
-        assertThat(publish(1)).containsExactly("cart-{3}");
+        appendAndDelete("cart-c{1}");
+        worker.offsets.clear();
+        assertThat(publish(1)).containsExactly("cart-b{1}");
         assertThat(warnings()).isEmpty();
     }
 
     @Test
-    void retentionPolicy_failsTheTaskWithItsPrefix() throws Exception {
-        appendAndExpire("cart-1", "cart-");
-        call("EAPPEND", "last", "E");
-        assertThatThrownBy(() -> publish(1)).hasMessageContaining("streams cart-*");
+    void streamDeletedWhileTheTaskIsStopped_isPublished() throws Exception {
+        appendAndDelete("old-{2}");
+        publishFirstRecordAndStop();
+        appendAndDelete("cart-{2}");
 
+        assertThat(publish(1)).containsExactly("cart-{2}");
+    }
+
+    @Test
+    void offsetsWithoutAStart_countEveryTrimAsLater() throws Exception {
+        appendAndExpire("old-{2}", "old-");
+        publishFirstRecordAndStop();
+        for (var offset : worker.offsets.values()) {
+            offset.keySet().removeAll(List.of("since", "passed"));
+        }
+
+        assertThatThrownBy(() -> publish(1)).hasMessageContaining("prefix 'old-'");
+    }
+
+    @Test
+    void gap_failsTheTaskUntilItIsAccepted_andSoDoesTheNext() throws Exception {
+        publishFirstRecordAndStop();
+        appendAndExpire("cart-{1}", "cart-");
+        call("EAPPEND", "last-{1}", "E");
+        acceptGap("prefix 'cart-'");
+        assertThat(publish(1)).containsExactly("last-{1}");
+
+        worker.close();
+        appendAndExpire("order-{1}", "order-");
+        assertThatThrownBy(() -> publish(1)).hasMessageContaining("prefix 'order-'");
+    }
+
+    @Test
+    void acceptingAllGaps_logsThem_andPublishesWhatRemains() throws Exception {
         worker.settings.put(FAIL, "false");
-        assertThat(publish(1)).containsExactly("last");
+        publishFirstRecordAndStop();
+        appendAndExpire("cart-{1}", "cart-");
+        appendAndDelete("order-{1}");
+
+        assertThat(publish(1)).containsExactly("order-{1}");
+        assertThat(warnings()).singleElement().asString().contains("prefix 'cart-'");
+    }
+
+    @Test
+    void userWithoutTombstones_getsOnlyTheGapsOfItsStreams() throws Exception {
+        worker.settings.put("sierra.stream.prefixes", "first-,cart-");
+        grant("+@read", "%R~first-*", "%R~cart-*");
+        publishFirstRecordAndStop();
+        appendAndExpire("other-{1}", "other-");
+        call("EAPPEND", "cart-a{1}", "E", "secret");
+        call("EAPPEND", "cart-a{1}~", "Snapshot", "secret");
+        call("EERASE", "cart-a{1}", "-", "+");
+        call("EAPPEND", "cart-b{1}", "E");
+        assertThat(publish(1)).containsExactly("cart-b{1}");
+
+        worker.close();
+        appendAndExpire("cart-{2}", "cart-");
+        assertThatThrownBy(() -> publish(1)).hasMessageContaining("prefix 'cart-'");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "E,RequestCompleted"})
     void expiredReceiptsSnapshotsAndSystemStreams_areNoGaps(String names) throws Exception {
         worker.settings.put("sierra.event.names", names);
+        publishFirstRecordAndStop();
         appendAndDelete("request:{1}:a");
         appendAndExpire("request:{2}:b", "request:");
         appendAndDelete("cart-1~");
@@ -72,49 +107,37 @@ final class ExpiryCheckTest extends AbstractTaskTest {
         assertThat(publish(1)).containsExactly("last");
     }
 
-    @Test
-    void erasure_doesNotStopAUserWithoutTombstones() throws Exception {
-        worker.settings.put("sierra.stream.prefixes", "cart-");
-        grant("+@read", "%R~cart-*");
-        call("EAPPEND", "cart-{1}", "E", "secret");
-        call("EAPPEND", "cart-{1}~", "Snapshot", "secret");
-        call("EERASE", "cart-{1}", "-", "+");
-        call("EAPPEND", "cart-{2}", "E");
-
-        assertThat(publish(1)).containsExactly("cart-{2}");
-    }
-
-    @Test
-    void unreadableTombstones_areReportedWithThePermission() throws Exception {
-        worker.settings.put("sierra.stream.prefixes", "cart-");
-        appendAndDelete("other-1");
-        call("EAPPEND", "cart-1", "E");
-
-        grant("%R~cart-*", "+efeed");
-        assertThatThrownBy(() -> publish(1)).hasMessageContaining("kafka %R~$erased +@read");
-        grant("+@read");
-        assertThatThrownBy(() -> publish(1)).hasMessageContaining("kafka %R~$erased +@read");
-        grant("%R~$erased");
-        assertThat(publish(1)).containsExactly("cart-1");
-    }
-
-    @Test
-    void includedTildeStream_isReportedUnlessItHoldsSnapshots() throws Exception {
-        worker.settings.put("sierra.include.tilde.streams", "true");
+    @ParameterizedTest
+    @ValueSource(strings = {"", "first-,cart,file,last"})
+    void includedTildeStream_isReportedUnlessItHoldsSnapshots(String prefixes) throws Exception {
+        worker.settings.put(TILDE, "true");
+        worker.settings.put("sierra.stream.prefixes", prefixes);
+        appendAndDelete("file-old~");
+        publishFirstRecordAndStop();
         call("EAPPEND", "cart~", "Snapshot");
         call("EAPPEND", "cart~", "Snapshot");
         call("ETRIM", "cart~", "KEEP", 1);
         appendAndDelete("file~");
         call("EAPPEND", "last", "E");
 
-        assertThatThrownBy(() -> publish(1))
-                .hasMessageContaining("file~")
-                .hasMessageNotContaining("cart~");
+        acceptGap("'file~'");
+        assertThat(publish(1)).containsExactly("last");
+    }
+
+    @Test
+    void tildeStreamThatTheRunningTaskHasPublished_canBeDeleted() throws Exception {
+        worker.settings.put(TILDE, "true");
+        call("EAPPEND", "file-{1}~", "E");
+        publish(1);
+        call("ETRIM", "file-{1}~", "ALL");
+        call("EAPPEND", "last-{1}", "E");
+
+        assertThat(worker.take(1)).hasSize(1);
     }
 
     @Test
     void trimmedSnapshotsThatAreLaterDeleted_areNoGapWithTildeStreams() throws Exception {
-        worker.settings.put("sierra.include.tilde.streams", "true");
+        worker.settings.put(TILDE, "true");
         call("EAPPEND", "erased-{1}", "E");
         call("EAPPEND", "deleted-{1}", "E");
         publish(2);
@@ -130,7 +153,21 @@ final class ExpiryCheckTest extends AbstractTaskTest {
         assertThat(publish(1)).containsExactly("last");
     }
 
-    /** Appends an event, and the tombstone with which a retention policy would expire it. */
+    /** Makes Connect store the connector's start. */
+    private void publishFirstRecordAndStop() throws InterruptedException {
+        call("EAPPEND", "first-{1}", "E");
+        assertThat(publish(1)).containsExactly("first-{1}");
+        worker.close();
+    }
+
+    /** Expects the task to fail, and applies the setting that ends its error. */
+    private void acceptGap(String cause) {
+        Throwable failure = catchThrowable(() -> publish(1));
+        assertThat(failure).hasMessageContainingAll(cause, UNTIL + "=");
+        worker.settings.put(UNTIL, String.valueOf(failure.getMessage()).replaceFirst(".*=", ""));
+    }
+
+    /** Appends an event, and a tombstone of 0.11.0, which hides the event from all consumers. */
     private void appendAndExpire(String stream, String prefix) throws Exception {
         RespValue.Dictionary appended = call("EAPPEND", stream, "E").asDictionary();
         long sequence = appended.number("partition_sequence");

@@ -50,6 +50,7 @@ final class SierraSourceConnectorTest {
         "exactly.once.support,",
         "sierra.excluded.event.names,'A,'",
         "sierra.filter.version,-1",
+        "sierra.allow.expired.until,yesterday",
         "max.record.bytes,-1"
     })
     void validation_namesTheWrongSetting(String name, @Nullable String value) {

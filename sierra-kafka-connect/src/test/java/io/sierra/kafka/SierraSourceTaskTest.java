@@ -174,7 +174,7 @@ final class SierraSourceTaskTest extends AbstractTaskTest {
     @CsvSource({"'',''", "客户-,''", "'',E", "'客户-,b-',E"})
     void deletions_reachTheirTopicWithAnyFilter(String prefixes, String names) throws Exception {
         worker.settings.put("deletions.topic", "deletions");
-        worker.settings.put("sierra.fail.on.expired.events", "false");
+
         worker.settings.put("sierra.stream.prefixes", prefixes);
         worker.settings.put("sierra.event.names", names);
         call("EAPPEND", "客户-1~", "E", "snapshot");
