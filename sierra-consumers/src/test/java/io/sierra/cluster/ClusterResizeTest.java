@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.GapSettings;
 import io.sierra.consumers.subscription.Positions;
 import io.sierra.consumers.subscription.Subscriber;
 import io.sierra.protocol.command.Command;
@@ -363,6 +364,7 @@ final class ClusterResizeTest {
                                     Long.MAX_VALUE,
                                     SubscriptionOptions.NONE),
                             EventFilter.ALL,
+                            GapSettings.NONE,
                             subscriptions.of(node).stalenessGuard(),
                             this)
                     .start();

@@ -1,6 +1,7 @@
 package io.sierra.cluster;
 
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.GapSettings;
 import io.sierra.consumers.subscription.Positions;
 import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.consumers.subscription.Subscriber;
@@ -31,12 +32,7 @@ final class CollectingSubscriber implements Subscriber {
         CollectingSubscriber collector = new CollectingSubscriber();
         SubscriptionOptions options =
                 new SubscriptionOptions(
-                        false,
-                        heartbeatMillis,
-                        List.of(),
-                        new byte[0],
-                        false,
-                        /* pushKind= */ null);
+                        false, heartbeatMillis, List.of(), List.of(), false, /* pushKind= */ null);
         subscriptions
                 .open(
                         new Command.SubscribePartitions(
@@ -46,6 +42,7 @@ final class CollectingSubscriber implements Subscriber {
                                 Long.MAX_VALUE,
                                 options),
                         EventFilter.ALL,
+                        GapSettings.NONE,
                         guard,
                         collector)
                 .start();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ClusterStatus.Partition;
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.GapSettings;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.event.EventGrouping;
@@ -227,6 +228,7 @@ final class PartialReplicationTest {
                                     Long.MAX_VALUE,
                                     SubscriptionOptions.NONE),
                             EventFilter.ALL,
+                            GapSettings.NONE,
                             subscriptions.of(node).stalenessGuard(),
                             one)
                     .start();

@@ -14,8 +14,14 @@ public record Verdict(boolean mayPass, @Nullable String error) {
     /** Tombstones remain to be read. The consumer stops here for now, and asks its next guard. */
     public static final Verdict UNDECIDED = new Verdict(/* mayPass= */ false, /* error= */ null);
 
+    private static final String ERROR_PREFIX = "EXPIRED ";
+
     static Verdict ofGap(String message) {
-        return new Verdict(/* mayPass= */ false, "EXPIRED " + message);
+        return new Verdict(/* mayPass= */ false, ERROR_PREFIX + message);
+    }
+
+    public static boolean isGapError(CommandRejectedException rejection) {
+        return rejection.errorReply().startsWith(ERROR_PREFIX);
     }
 
     /** Rejects the command if there is a gap. */

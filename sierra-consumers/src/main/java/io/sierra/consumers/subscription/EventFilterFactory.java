@@ -22,7 +22,7 @@ public final class EventFilterFactory {
     private EventFilterFactory() {}
 
     public static EventFilter of(SubscriptionOptions options) {
-        return of(options.names(), options.streamPrefix());
+        return of(options.names(), options.streamPrefixes());
     }
 
     /** Returns a filter on event names and a stream id prefix (UTF-8). Empty matches all. */
@@ -55,16 +55,20 @@ public final class EventFilterFactory {
      */
     public static EventFilter excludeInternalStreams(
             Command.Subscribe command, EventFilter filter) {
-        byte[] prefix =
-                filter instanceof StreamGlobFilter glob
-                        ? glob.pattern.literalPrefix()
-                        : command.options().streamPrefix();
-        if (command instanceof Command.SubscribeStreams
-                || InternalStateStreams.hasPrefix(prefix, prefix.length)) {
+        if (command instanceof Command.SubscribeStreams) {
             return filter;
         }
-        EventFilter pending = ofInternalState();
-        return filter.and(event -> !pending.matches(event));
+        List<byte[]> prefixes =
+                filter instanceof StreamGlobFilter glob
+                        ? List.of(glob.pattern.literalPrefix())
+                        : command.options().streamPrefixes();
+        List<byte[]> explicit =
+                prefixes.stream()
+                        .filter(prefix -> InternalStateStreams.hasPrefix(prefix, prefix.length))
+                        .toList();
+        EventFilter internal = ofInternalState();
+        EventFilter requested = new StreamPrefixFilter(explicit);
+        return filter.and(event -> !internal.matches(event) || requested.matches(event));
     }
 
     private static final class StreamPrefixFilter implements EventFilter {

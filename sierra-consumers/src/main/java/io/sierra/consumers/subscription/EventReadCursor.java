@@ -1,6 +1,5 @@
 package io.sierra.consumers.subscription;
 
-import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -115,18 +114,4 @@ abstract sealed class EventReadCursor permits PartitionReadCursor, StreamReadCur
 
     /** Returns the position and the current end. Thread-safe. */
     abstract SubscriptionProgress.Position progress(EventReader reader) throws IOException;
-
-    /** Creates a partition source; {@link Start.Latest} resolves to the current watermark. */
-    static PartitionReadCursor ofPartition(int partitionId, Start start, EventReader reader) {
-        long watermark = reader.watermark(partitionId);
-        return switch (start) {
-            case Start.Latest _ -> new PartitionReadCursor(partitionId, watermark);
-            case Start.At(long sequence) -> new PartitionReadCursor(partitionId, sequence);
-            case Start.AtTime(long millis) ->
-                    new PartitionReadCursor(
-                            partitionId,
-                            watermark,
-                            new EventTimestampSearch(millis, EventView::partitionSequence));
-        };
-    }
 }

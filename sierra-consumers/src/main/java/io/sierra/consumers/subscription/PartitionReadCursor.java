@@ -1,5 +1,6 @@
 package io.sierra.consumers.subscription;
 
+import io.sierra.protocol.command.Command.Start;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -12,7 +13,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** A partition that a subscription or poll reads, with the next sequence to read. */
-final class PartitionReadCursor extends EventReadCursor {
+sealed class PartitionReadCursor extends EventReadCursor permits GapCheckedCursor {
     @Published private volatile long next;
 
     /** Search for the start position; null once that position is known. */
@@ -23,10 +24,16 @@ final class PartitionReadCursor extends EventReadCursor {
         this.next = firstSequence;
     }
 
-    /** Creates a source that starts at the search result, or else at {@code watermark}. */
-    PartitionReadCursor(int partitionId, long watermark, EventTimestampSearch search) {
-        this(partitionId, watermark);
-        this.search = search;
+    /** {@link Start.Latest}, and a time after the last event, resolve to the current watermark. */
+    PartitionReadCursor(int partitionId, Start start, EventReader reader) {
+        this(
+                partitionId,
+                start instanceof Start.At(long sequence)
+                        ? sequence
+                        : reader.watermark(partitionId));
+        if (start instanceof Start.AtTime(long millis)) {
+            this.search = new EventTimestampSearch(millis, EventView::partitionSequence);
+        }
     }
 
     @Override
@@ -50,7 +57,7 @@ final class PartitionReadCursor extends EventReadCursor {
     boolean read(EventReader reader, IndexQuery query, ScanSkipBudget skips, EventVisitor visitor)
             throws IOException {
         long watermark = reader.watermark(partitionId());
-        if (next >= watermark || next >= end(reader, watermark)) {
+        if (!hasSequencesBelow(watermark, reader)) {
             return false;
         }
         boolean[] hasEnough = {false};
@@ -69,6 +76,10 @@ final class PartitionReadCursor extends EventReadCursor {
             next = rest;
         }
         return rest != ScanRange.NO_MORE;
+    }
+
+    final boolean hasSequencesBelow(long watermark, EventReader reader) throws IOException {
+        return next < watermark && next < end(reader, watermark);
     }
 
     /** Returns a policy that moves the position past the events outside a query. */

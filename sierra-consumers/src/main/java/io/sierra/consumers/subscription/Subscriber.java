@@ -32,6 +32,8 @@ public interface Subscriber {
      *
      * @param hasBacklog true if new events may be waiting
      * @return true if the call has made progress
+     * @throws io.sierra.server.resp.CommandRejectedException at a gap, which {@link #onGap}
+     *     receives
      */
     default boolean redeliver(boolean hasBacklog, EventVisitor delivery) throws IOException {
         return false;
@@ -53,6 +55,12 @@ public interface Subscriber {
     default boolean toleratesPartitionFailures() {
         return false;
     }
+
+    /**
+     * Receives the {@code EXPIRED} error of a gap, after which nothing more is delivered. The
+     * subscriber must end the subscription. Called only if the subscription checks for gaps.
+     */
+    default void onGap(String error) {}
 
     /** Receives the failure that ended the subscription; only {@link #flush} follows. */
     void onFailure(Failure failure);

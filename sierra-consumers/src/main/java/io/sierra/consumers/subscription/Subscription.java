@@ -1,8 +1,11 @@
 package io.sierra.consumers.subscription;
 
 import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.consumers.gaps.Verdict;
 import io.sierra.consumers.subscription.ReadyCursorQueue.Entry;
+import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -45,6 +48,8 @@ import org.slf4j.LoggerFactory;
  * <p>Events never wait for a read barrier, but the report that it has caught up does. It ends if
  * its node is cut off. See {@link StalenessGuard}.
  *
+ * <p>With a {@linkplain GapSettings#check gap check}, it stops before the first gap.
+ *
  * <p>When it {@linkplain #changePartitions changes partitions}, cursors continue to count, and
  * events already sent can still be acknowledged.
  */
@@ -64,7 +69,7 @@ public final class Subscription implements SubscriptionController {
     private static final int HELD_BYTES = 1 << 10;
 
     private final UUID id;
-    private final EventReader reader;
+
     private final WatcherRegistry tails;
     private final SubscriptionContext owner;
     private final EventFilter filter;
@@ -101,7 +106,7 @@ public final class Subscription implements SubscriptionController {
             SubscriptionContext owner,
             Function<int[], Executor> threads) {
         this.id = id;
-        this.reader = owner.reader().withoutRetries();
+
         this.tails = owner.watcherRegistry();
         this.owner = owner;
         this.filter = settings.filter();
@@ -159,11 +164,11 @@ public final class Subscription implements SubscriptionController {
      *
      * @param starts next sequence to read, by partition id; the partitions must exist
      */
-    public void changePartitions(SortedMap<Integer, Long> starts) {
+    public void changePartitions(SortedMap<Integer, Long> starts, GapSettings gaps) {
         List<EventReadCursor> partitions = new ArrayList<>();
-        starts.forEach(
-                (partitionId, next) -> partitions.add(new PartitionReadCursor(partitionId, next)));
-        pump.restart(new SubscriptionPositionsView(partitions));
+        starts.forEach((partitionId, next) ->
+                partitions.add(gaps.newCursor(partitionId, new Start.At(next), owner.reader())));
+        pump.restart(new SubscriptionPositionsView(partitions), gaps.deliveryMillis());
         sources.unwatch();
         sources = new ReadyCursorQueue(partitions, tails, pump);
         owner.onSourcesChanged(this);
@@ -205,7 +210,7 @@ public final class Subscription implements SubscriptionController {
     public SubscriptionProgress progress() throws IOException {
         List<SubscriptionProgress.Position> found = new ArrayList<>();
         for (Entry watched : sources.all()) {
-            found.add(watched.source.progress(reader));
+            found.add(watched.source.progress(owner.reader().withoutRetries()));
         }
         long acknowledged = window.acknowledgedEnd(); // read first, so it cannot exceed nextCursor
         return new SubscriptionProgress(
@@ -221,6 +226,10 @@ public final class Subscription implements SubscriptionController {
         return sources.size();
     }
 
+    private EventReader readerSince(long deliveryMillis) {
+        return owner.reader().withoutRetries().since(deliveryMillis);
+    }
+
     private void fail(Failure reason) {
         if (failure.compareAndSet(null, reason)) {
             pump.signal();
@@ -234,6 +243,7 @@ public final class Subscription implements SubscriptionController {
         private final HeartbeatTimer heartbeat;
         @Published private volatile @Nullable Future<?> timer;
         private SubscriptionPositionsView positions;
+        private EventReader reader;
 
         /** Sources that could not be read, to be retried when {@link #isRetryDue}. */
         private final Set<Entry> unreadable = new LinkedHashSet<>();
@@ -271,6 +281,9 @@ public final class Subscription implements SubscriptionController {
 
         private boolean isInTask;
 
+        /** Whether a gap has stopped the delivery for good. Tasks still run. */
+        private boolean isAtGap;
+
         DeliveryPump(
                 Function<int[], Executor> threads,
                 SubscriptionSettings settings,
@@ -279,6 +292,7 @@ public final class Subscription implements SubscriptionController {
                     task -> threads.apply(sources.partitionIds()).execute(task),
                     owner.archiveThreads());
             this.positions = positions;
+            this.reader = readerSince(settings.deliveryMillis());
             this.reportsCaughtUp = settings.reportsCaughtUp();
             this.heartbeat =
                     new HeartbeatTimer(
@@ -312,9 +326,11 @@ public final class Subscription implements SubscriptionController {
                     fail(cutOff); // even old events may have been erased
                 } else if (!tasks.isEmpty()) {
                     runTasks();
-                } else if (sources.size() > 0) {
+                } else if (sources.size() > 0 && !isAtGap) {
                     read(this::deliver);
                 }
+            } catch (CommandRejectedException e) {
+                onRejected(e);
             } catch (IOException | RuntimeException | Error e) {
                 failBecauseOf(e);
             }
@@ -324,6 +340,15 @@ public final class Subscription implements SubscriptionController {
                 subscriber.onFailure(reason);
             }
             subscriber.flush();
+        }
+
+        private void onRejected(CommandRejectedException rejection) {
+            if (Verdict.isGapError(rejection)) {
+                isAtGap = true;
+                subscriber.onGap(rejection.errorReply());
+            } else {
+                failBecauseOf(rejection);
+            }
         }
 
         private void runTasks() {
@@ -336,9 +361,10 @@ public final class Subscription implements SubscriptionController {
         }
 
         /** Resets all per-source state when the sources are replaced. */
-        void restart(SubscriptionPositionsView newPositions) {
+        void restart(SubscriptionPositionsView newPositions, long deliveryMillis) {
             assert isInTask : "only a task of the subscription may change its partitions";
             positions = newPositions;
+            reader = readerSince(deliveryMillis);
             unreadable.clear();
             readProblems.clear();
             resolvedSources = 0;

@@ -250,9 +250,15 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
      * begins with {@link Subscription#start}.
      */
     public Subscription open(
-            Subscribe command, EventFilter filter, StalenessGuard guard, Subscriber subscriber) {
+            Subscribe command,
+            EventFilter filter,
+            GapSettings gaps,
+            StalenessGuard guard,
+            Subscriber subscriber) {
         return open(
-                sourcesOf(command), SubscriptionSettings.of(command, filter, guard), subscriber);
+                sourcesOf(command, gaps),
+                SubscriptionSettings.of(command, filter, guard, gaps),
+                subscriber);
     }
 
     /**
@@ -355,7 +361,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
     /** Resolves the start sequences of a partition subscription, indexed by partition id. */
     public long[] resolveStartSequences(SubscribePartitions command) throws IOException {
         long[] starts = new long[partitioning.partitionCount()];
-        for (EventReadCursor source : sourcesOf(command)) {
+        for (EventReadCursor source : sourcesOf(command, GapSettings.NONE)) {
             boolean hasBegun = false;
             while (!hasBegun) {
                 hasBegun = source.begin(reader);
@@ -427,13 +433,13 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
         }
     }
 
-    private List<? extends EventReadCursor> sourcesOf(Subscribe command) {
+    private List<? extends EventReadCursor> sourcesOf(Subscribe command, GapSettings gaps) {
         return switch (command) {
             case SubscribeStreams streams -> cursorsOf(streams.streams(), Map.of());
             case SubscribePartitions partitions ->
                     IntStream.of(partitionsOf(partitions))
                             .mapToObj(id ->
-                                    EventReadCursor.ofPartition(
+                                    gaps.newCursor(
                                             id,
                                             partitions
                                                     .starts()
@@ -449,7 +455,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
             case ReadPartitions read ->
                     read.partitions().stream()
                             .map(start ->
-                                    EventReadCursor.ofPartition(
+                                    new PartitionReadCursor(
                                             start.partition().idIn(partitioning),
                                             start.start(),
                                             reader))

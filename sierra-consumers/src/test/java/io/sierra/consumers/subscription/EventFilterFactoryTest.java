@@ -7,6 +7,7 @@ import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.server.testing.EventFixture;
 import io.sierra.server.text.GlobPattern;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -73,7 +74,7 @@ class EventFilterFactoryTest {
                 /* caughtUp= */ false,
                 /* heartbeatMillis= */ 0,
                 Arrays.stream(names).map(EventFixture::utf8).toList(),
-                utf8(prefix),
+                prefix.isEmpty() ? List.of() : List.of(utf8(prefix)),
                 /* json= */ false,
                 /* pushKind= */ null);
     }

@@ -140,6 +140,7 @@ final class SubscriptionFairnessTest {
                 .open(
                         new SubscribeStreams(streams, 100, SubscriptionOptions.NONE),
                         EventFilter.ALL,
+                        GapSettings.NONE,
                         StalenessGuard.NONE,
                         new NoOpSubscriber())
                 .start();

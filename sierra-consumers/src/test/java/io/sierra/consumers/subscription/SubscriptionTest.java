@@ -234,7 +234,7 @@ final class SubscriptionTest {
     }
 
     private PartitionReadCursor partition(int partitionId, long from) {
-        return EventReadCursor.ofPartition(partitionId, new Start.At(from), log);
+        return new PartitionReadCursor(partitionId, new Start.At(from), log);
     }
 
     private StreamReadCursor stream(Start start) {
@@ -389,7 +389,7 @@ final class SubscriptionTest {
     @Test
     void latestPartitionPosition_isFixedWhenSubscriptionIsCreated() {
         append(0, A);
-        Subscription subscription = open(100, EventReadCursor.ofPartition(0, LATEST, log));
+        Subscription subscription = open(100, new PartitionReadCursor(0, LATEST, log));
         append(0, A);
         subscription.start();
         executor.runAll();
@@ -839,7 +839,8 @@ final class SubscriptionTest {
     }
 
     private void change(Subscription subscription, Map<Integer, Long> starts) {
-        subscription.execute(() -> subscription.changePartitions(new TreeMap<>(starts)));
+        subscription.execute(
+                () -> subscription.changePartitions(new TreeMap<>(starts), GapSettings.NONE));
         executor.runAll();
     }
 
@@ -903,7 +904,7 @@ final class SubscriptionTest {
         subscription.start();
         subscription.execute(() -> {
             subscription.end();
-            subscription.changePartitions(new TreeMap<>(Map.of(1, 0L)));
+            subscription.changePartitions(new TreeMap<>(Map.of(1, 0L)), GapSettings.NONE);
         });
         executor.runAll();
 

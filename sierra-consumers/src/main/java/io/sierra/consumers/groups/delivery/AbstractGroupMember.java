@@ -109,7 +109,7 @@ public abstract class AbstractGroupMember implements GroupMember {
     protected abstract @Nullable String readProblemOf(int partitionId);
 
     public static GroupFilter filterOf(SubscriptionOptions options) {
-        return filterOf(options.names(), StreamPrefixes.ofUtf8(List.of(options.streamPrefix())));
+        return filterOf(options.names(), StreamPrefixes.ofUtf8(options.streamPrefixes()));
     }
 
     public static GroupFilter filterOf(List<byte[]> names, StreamPrefixes prefixes) {

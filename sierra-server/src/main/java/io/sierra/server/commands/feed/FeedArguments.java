@@ -353,7 +353,7 @@ final class FeedArguments {
                         /* caughtUp= */ false,
                         /* heartbeatMillis= */ 0,
                         filter.names(),
-                        prefixes().common().getBytes(UTF_8),
+                        filter.prefixes(),
                         isJson,
                         /* pushKind= */ null);
         return new SubscribePartitions(new PartitionSet.All(), Map.of(), from(), count(), options);

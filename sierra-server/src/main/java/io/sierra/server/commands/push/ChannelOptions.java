@@ -32,7 +32,7 @@ public final class ChannelOptions {
                     /* caughtUp= */ false,
                     /* heartbeatMillis= */ 0,
                     /* names= */ List.of(),
-                    /* streamPrefix= */ new byte[] {},
+                    /* streamPrefixes= */ List.of(),
                     /* json= */ true,
                     /* pushKind= */ null);
 

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.subscriptions;
 
+import io.sierra.consumers.subscription.GapSettings;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.ClientCommandState;
 import io.sierra.server.commands.CommandDispatcher;
@@ -220,7 +221,8 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
                 Failure problem = client.subscriptions().validate(command);
                 if (problem == null) {
                     ClientSubscription subscription =
-                            ClientSubscriptionManager.of(client).open(command, filter, format);
+                            ClientSubscriptionManager.of(client)
+                                    .open(command, filter, GapSettings.NONE, format);
                     opened.put(name, new ChannelSubscription(subscription));
                 }
                 yield problem;

@@ -198,6 +198,12 @@ public final class ClientSubscription implements Subscriber {
         onError(ErrorReplies.of(failure));
     }
 
+    @Override
+    public void onGap(String error) {
+        feed().end();
+        onError(error);
+    }
+
     /** Writes the error that ends the subscription. Only {@link #flush} may follow. */
     void onError(String text) {
         isLastChunk = true;

@@ -1,12 +1,16 @@
 package io.sierra.server.commands.subscriptions;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.consumers.groups.GroupException;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
+import io.sierra.consumers.subscription.GapSettings;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.Command.SubscribeStreams;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.ClientCommandState;
@@ -85,28 +89,30 @@ public final class ClientSubscriptionManager implements ClientCommandState {
                 : List.of();
     }
 
-    static Request.Follow request(Subscribe command, CommandDispatcher client) {
+    static Request.Follow request(Subscribe command, GapOptions gaps, CommandDispatcher client) {
         return Request.Follow.ofConsumer(
                         streamsOf(command),
                         () -> client.subscriptions().partitionsReadFromLatest(command),
-                        () -> of(client).subscribe(command))
+                        () -> of(client).subscribe(command, gaps))
                 .withResumePositions(
                         () -> ConsumerPosition.of(command, client.node().partitioning()));
     }
 
     static Request.Follow request(
-            String group, SubscribePartitions command, CommandDispatcher client) {
+            String group, SubscribePartitions command, GapOptions gaps, CommandDispatcher client) {
         return Request.Follow.ofConsumer(
                 List.of(),
                 IntStream::empty, // only a new group resolves LATEST
-                () -> of(client).join(group, command));
+                () -> of(client).join(group, command, gaps));
     }
 
     /** Joins a consumer group. The reply is sent once the membership is committed. */
-    private void join(String group, SubscribePartitions command) {
+    private void join(String group, SubscribePartitions command, GapOptions gaps) {
         int partitions = client.node().partitioning().partitionCount();
         requireSubscribable(client.subscriptions().checkSourceLimit(partitions));
-        GroupCommandSupport.requirePermissions(client, group, command.options().streamPrefix());
+        for (String prefix : StreamPrefixes.ofUtf8(command.options().streamPrefixes()).each()) {
+            GroupCommandSupport.requirePermissions(client, group, prefix.getBytes(UTF_8));
+        }
         ClientSubscription subscription =
                 new ClientSubscription(
                         client.connection(), PushFormat.of(command.options()), this::forget);
@@ -118,6 +124,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
                         client.subscriptions(),
                         client.stalenessGuard(),
                         command,
+                        gaps.settingsByStart(command.options(), client),
                         subscription);
         subscription.bind(feed);
         add(subscription, feed.heldBytes());
@@ -147,11 +154,16 @@ public final class ClientSubscriptionManager implements ClientCommandState {
         CommandRejectedException.throwIfPresent(reason);
     }
 
-    private void subscribe(Subscribe command) {
+    private void subscribe(Subscribe command, GapOptions gaps) {
         requireSubscribable(client.subscriptions().validate(command));
         requireSubscribable(reserve(bytesOf(command)));
         PushFormat format = PushFormat.of(command.options());
-        ClientSubscription opened = open(command, EventFilterFactory.of(command.options()), format);
+        ClientSubscription opened =
+                open(
+                        command,
+                        gaps.filter(command.options()),
+                        gaps.settings(command.options(), client),
+                        format);
         confirm(opened.id(), command.options().pushKind() == null);
         opened.feed().start();
     }
@@ -168,7 +180,8 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     }
 
     /** Opens a validated subscription. The caller sends the reply and then starts the feed. */
-    ClientSubscription open(Subscribe command, EventFilter filter, PushFormat format) {
+    ClientSubscription open(
+            Subscribe command, EventFilter filter, GapSettings gaps, PushFormat format) {
         ClientSubscription subscription =
                 new ClientSubscription(client.connection(), format, this::forget);
         EventFilter wanted =
@@ -177,7 +190,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
                                 EventFilterFactory.excludeInternalStreams(command, filter));
         subscription.bind(
                 client.subscriptions()
-                        .open(command, wanted, client.stalenessGuard(), subscription));
+                        .open(command, wanted, gaps, client.stalenessGuard(), subscription));
         add(subscription, bytesOf(command));
         return subscription;
     }

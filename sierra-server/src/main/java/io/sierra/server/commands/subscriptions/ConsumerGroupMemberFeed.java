@@ -12,6 +12,7 @@ import io.sierra.consumers.groups.state.RetriedEvent;
 import io.sierra.consumers.groups.state.UnacknowledgedEvents;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
+import io.sierra.consumers.subscription.GapSettings;
 import io.sierra.consumers.subscription.Positions;
 import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.consumers.subscription.Subscriber;
@@ -36,6 +37,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +55,9 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
     /** The interval at which read positions are recorded if the client requested no heartbeats. */
     private static final long POSITION_INTERVAL_MILLIS = 2000;
 
+    /** At a gap, how long the error waits for the next acknowledgement of the earlier events. */
+    private static final long GAP_ACK_WAIT_MILLIS = 2000;
+
     private final String clientName;
 
     /** The client's name, or else its address, for display to operators. */
@@ -65,6 +70,13 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
 
     private final Subscription subscription;
     private final FailedEventRedeliverer retries;
+    private final LongFunction<GapSettings> gapSettingsByStart;
+
+    /** The settings for the group's current start. Confined to the subscription thread. */
+    private GapSettings gaps = GapSettings.NONE;
+
+    /** Set once a gap has stopped the delivery. */
+    @Published private volatile @Nullable String gapError;
 
     /** True if any partition has a redelivery filter. Confined to the subscription thread. */
     private boolean hasRedeliveryFilters;
@@ -85,11 +97,13 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
             SubscriptionManager subscriptions,
             StalenessGuard guard,
             SubscribePartitions command,
+            LongFunction<GapSettings> gapSettingsByStart,
             ClientSubscription subscriber) {
         super(groupName, groups, subscriptions, command);
         this.clientName = clientName;
         this.groups = groups;
         this.command = command;
+        this.gapSettingsByStart = gapSettingsByStart;
         this.subscriber = subscriber;
         this.client =
                 clientName.isEmpty()
@@ -150,6 +164,7 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
         if (!ignoresAcknowledgements) {
             acknowledgeThrough(cursor);
             subscription.acknowledge(cursor);
+            endAtGapIfAcknowledged();
         }
     }
 
@@ -217,21 +232,22 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
 
     @Override
     public UnacknowledgedEvents unacknowledgedEvents(long generation) {
-        return hasStoppedAfterRelease()
+        return hasStoppedWithoutFailure()
                 ? UnacknowledgedEvents.NONE
                 : super.unacknowledgedEvents(generation);
     }
 
     @Override
     public List<RetriedEvent> unacknowledgedRetries(long generation) {
-        return hasStoppedAfterRelease() ? List.of() : super.unacknowledgedRetries(generation);
+        return hasStoppedWithoutFailure() ? List.of() : super.unacknowledgedRetries(generation);
     }
 
     /**
      * Released events are pushed again at once, so a subscriber cannot stop without holding some.
+     * At a gap, the server stops the subscriber.
      */
-    private boolean hasStoppedAfterRelease() {
-        return hasReleased && subscription.hasEnded();
+    private boolean hasStoppedWithoutFailure() {
+        return gapError != null || (hasReleased && subscription.hasEnded());
     }
 
     @Override
@@ -283,6 +299,26 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
         });
     }
 
+    private void endAtGapIfAcknowledged() {
+        String error = gapError;
+        if (error != null && !tracker.hasUnacknowledged()) {
+            endWith(error);
+        }
+    }
+
+    /** Waits while acknowledgements arrive, or else each new member would repeat those events. */
+    private void endAtGapOnceIdle(String error) {
+        long progress = tracker.checkpointProgress();
+        CompletableFuture.delayedExecutor(GAP_ACK_WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                .execute(() -> {
+                    if (tracker.checkpointProgress() == progress) {
+                        endWith(error);
+                    } else {
+                        endAtGapOnceIdle(error);
+                    }
+                });
+    }
+
     // ---- Subscription thread
 
     /** Applies an instruction from the group, and notifies the client if its partitions changed. */
@@ -294,10 +330,13 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
         }
         AssignmentChange change = tracker.apply(instruction);
         if (change != null) {
-            retries.cancel();
+            if (gaps.deliveryMillis() != startMillis()) {
+                gaps = gapSettingsByStart.apply(startMillis());
+            }
+            retries.restart(gaps);
             subscriber.onAssigned(new AssignedPositions(change.starts()));
             subscription.acknowledge(change.acknowledgedEnd() - 1);
-            subscription.changePartitions(change.starts());
+            subscription.changePartitions(change.starts(), gaps);
         }
     }
 
@@ -349,6 +388,13 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
             if (command.options().heartbeatMillis() > 0) {
                 subscriber.onHeartbeat(positions);
             }
+        }
+
+        @Override
+        public void onGap(String error) {
+            gapError = error;
+            endAtGapIfAcknowledged();
+            endAtGapOnceIdle(error);
         }
 
         @Override

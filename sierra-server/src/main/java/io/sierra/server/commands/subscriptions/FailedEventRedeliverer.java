@@ -1,13 +1,18 @@
 package io.sierra.server.commands.subscriptions;
 
 import io.sierra.cluster.remote.NodeReader;
+import io.sierra.consumers.gaps.CompletenessGuard;
+import io.sierra.consumers.gaps.GapCheck;
+import io.sierra.consumers.gaps.SequenceRange;
 import io.sierra.consumers.groups.delivery.AbstractGroupMember;
 import io.sierra.consumers.groups.delivery.InFlightTracker;
 import io.sierra.consumers.groups.delivery.RetryQuota;
 import io.sierra.consumers.groups.delivery.RetryReader;
 import io.sierra.consumers.groups.state.RetriedEvent;
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.GapSettings;
 import io.sierra.consumers.subscription.Subscriber;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -32,11 +37,12 @@ final class FailedEventRedeliverer {
 
     private final AbstractGroupMember member;
     private final InFlightTracker tracker;
-    private final EventReader reader;
+    private final NodeReader nodeReader;
     private final EventFilter wanted;
     private final long batchEvents;
     private final Queue<RetriedEvent> unsent = new ArrayDeque<>();
     private @Nullable RetriedEvent current;
+    private GapSettings gaps = GapSettings.NONE;
 
     /** False until a new event follows the last batch, which matters for a window of one event. */
     private boolean hasYielded = true;
@@ -49,7 +55,7 @@ final class FailedEventRedeliverer {
             long window) {
         this.member = member;
         this.tracker = tracker;
-        this.reader = reader.withoutRetries();
+        this.nodeReader = reader.withoutRetries();
         this.wanted = wanted;
         this.batchEvents = Math.min(window, MAX_BATCH);
     }
@@ -59,8 +65,9 @@ final class FailedEventRedeliverer {
     }
 
     /** Drops the rest of the batch, whose events the next batch finds again. */
-    void cancel() {
+    void restart(GapSettings newGaps) {
         unsent.clear();
+        gaps = newGaps;
     }
 
     /** Records any event that the subscription sends. */
@@ -96,6 +103,7 @@ final class FailedEventRedeliverer {
         IntToLongFunction ends = id -> Objects.requireNonNull(offer.partitions().get(id)).end();
         RetryReader.Batch released =
                 member.retryReader(offer, wanted, (_, _) -> true).readReleased(batchEvents, ends);
+        requireNoGap(released);
         tracker.onRetriesSent(/* cursor= */ 0, List.of(), released.skipped());
         released.events().stream()
                 .sorted(Comparator.comparingLong(RetriedEvent::sequence))
@@ -108,9 +116,28 @@ final class FailedEventRedeliverer {
                                         : batchEvents,
                                 hasBacklog ? RetryQuota.Load.BACKLOG : RetryQuota.Load.IDLE,
                                 ends);
+        requireNoGap(batch);
         tracker.onRetriesSent(/* cursor= */ 0, List.of(), batch.skipped());
         unsent.addAll(batch.events());
         return !unsent.isEmpty() || (!hasBacklog && !batch.skipped().isEmpty());
+    }
+
+    private void requireNoGap(RetryReader.Batch batch) throws IOException {
+        GapCheck check = gaps.check();
+        if (check != null && !batch.possibleGaps().isEmpty()) {
+            CompletenessGuard guard = check.newGuard(reader());
+            for (RetryReader.PossibleGap gap : batch.possibleGaps()) {
+                guard.checkRetry(
+                                gap.partitionId(),
+                                StreamId.of(gap.stream()),
+                                new SequenceRange(gap.first(), gap.end()))
+                        .throwIfGap();
+            }
+        }
+    }
+
+    private EventReader reader() {
+        return nodeReader.since(gaps.deliveryMillis());
     }
 
     /**
@@ -118,6 +145,7 @@ final class FailedEventRedeliverer {
      */
     private void send(RetriedEvent event, EventVisitor delivery) throws IOException {
         int id = event.partitionId();
+        EventReader reader = reader();
         boolean isSent = false;
         current = event;
         try {
@@ -135,7 +163,7 @@ final class FailedEventRedeliverer {
             if (isSent) {
                 unsent.remove();
             } else {
-                cancel();
+                unsent.clear();
             }
         }
     }

@@ -45,6 +45,7 @@ final class SubscribeArguments {
     private Start defaultStart = new Start.Latest();
     private long window = Subscribe.DEFAULT_WINDOW;
     private SubscriptionOptions options = SubscriptionOptions.NONE;
+    private GapOptions gapOptions = GapOptions.NONE;
     private @Nullable String group;
 
     /** Identifies a stream. Equal ids under different partition keys are different streams. */
@@ -57,7 +58,7 @@ final class SubscribeArguments {
     SubscribeStreams takeStreams() {
         SequencedSet<KeyedStream> streams = takeKeyedStreams();
         takeFrom("stream id version value", this::takeStreamPair);
-        takeWindowAndOptions();
+        takeWindowAndOptions(/* isForPartitions= */ false);
         rejectMistypedMap(streams);
         List<StreamStart> starts = new ArrayList<>(streams.size());
         for (KeyedStream stream : streams) {
@@ -77,7 +78,7 @@ final class SubscribeArguments {
         CommandRejectedException.throwIfPresent(partitions.tagProblem());
         words.skip();
         takePartitionStarts();
-        takeWindowAndOptions();
+        takeWindowAndOptions(/* isForPartitions= */ true);
         return new SubscribePartitions(
                 partitions.set(), partitionStarts, defaultStart, window, options);
     }
@@ -95,6 +96,10 @@ final class SubscribeArguments {
         words.requireEnd();
         return new SubscribePartitions(
                 new PartitionSet.All(), partitionStarts, defaultStart, window, options);
+    }
+
+    GapOptions gapOptions() {
+        return gapOptions;
     }
 
     @Nullable String group() {
@@ -146,7 +151,7 @@ final class SubscribeArguments {
         switch (option) {
             case FROM -> takeStart("", this::takeStreamPair);
             case WINDOW -> words.takePositiveNumber();
-            case WITH -> new SubscriptionOptionParser(words).take();
+            case WITH -> new SubscriptionOptionParser(words, /* isForPartitions= */ false).take();
             default -> words.takePartitionKeyOptionValue();
         }
     }
@@ -236,13 +241,14 @@ final class SubscribeArguments {
                 : null;
     }
 
-    private void takeWindowAndOptions() {
+    private void takeWindowAndOptions(boolean isForPartitions) {
         if (words.takeKeyword(WINDOW)) {
             window = words.takePositiveNumber();
         }
         if (words.takeKeyword(WITH)) {
-            SubscriptionOptionParser chosen = new SubscriptionOptionParser(words);
+            SubscriptionOptionParser chosen = new SubscriptionOptionParser(words, isForPartitions);
             options = chosen.take();
+            gapOptions = chosen.gapOptions();
             group = chosen.group();
         } else {
             words.requireEnd();

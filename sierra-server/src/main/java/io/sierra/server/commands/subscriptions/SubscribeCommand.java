@@ -28,7 +28,8 @@ final class SubscribeCommand implements ServerCommand.NonTransactional {
                         : subscribe.takePartitions();
         String group = subscribe.group();
         if (group == null) {
-            Request.Follow request = ClientSubscriptionManager.request(command, client);
+            Request.Follow request =
+                    ClientSubscriptionManager.request(command, subscribe.gapOptions(), client);
             return command instanceof SubscribePartitions partitions
                     ? request.andThen(
                             () -> ahead.check(partitions, client.node(), client.session().id()))
@@ -41,7 +42,7 @@ final class SubscribeCommand implements ServerCommand.NonTransactional {
                         "WINDOW of a consumer group member must be at most "
                                 + ConsumerGroupMemberFeed.MAX_WINDOW);
             }
-            return ClientSubscriptionManager.request(group, all, client);
+            return ClientSubscriptionManager.request(group, all, subscribe.gapOptions(), client);
         }
         throw ArgumentCursor.invalidArgument(
                 "a consumer group always reads all partitions: use EPSUB *");

@@ -25,6 +25,9 @@ final class SubscriptionMemoryEstimator {
         for (byte[] name : command.options().names()) {
             bytes += NAME_BYTES + name.length;
         }
+        for (byte[] prefix : command.options().streamPrefixes()) {
+            bytes += NAME_BYTES + prefix.length;
+        }
         return bytes
                 + switch (command) {
                     case SubscribeStreams(var streams, _, _) ->

@@ -1,8 +1,11 @@
 package io.sierra.server.commands.subscriptions;
 
 import io.sierra.protocol.command.SubscriptionOptions;
+import io.sierra.protocol.consumer.StreamPrefixes;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.EventFilterOptionParser;
+import io.sierra.server.commands.GapOptionParser;
 import io.sierra.server.commands.GroupCommandSupport;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -12,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the options after {@code WITH} in the subscription commands ESUB and EPSUB: at least one,
- * in any order, each at most once.
+ * in any order, each at most once, except for the prefixes of EPSUB.
  */
 final class SubscriptionOptionParser {
     private static final String CAUGHTUP = "CAUGHTUP";
@@ -20,6 +23,7 @@ final class SubscriptionOptionParser {
     private static final String FORMAT = "FORMAT";
     private static final String PUSH = "PUSH";
     private static final String GROUP = "GROUP";
+    private static final String PARTITION_KEY = "PARTITION_KEY";
 
     private static final long MIN_HEARTBEAT_MILLIS = 100;
     private static final long MAX_HEARTBEAT_MILLIS = 3_600_000;
@@ -50,27 +54,39 @@ final class SubscriptionOptionParser {
 
     private final ArgumentCursor words;
     private final EventFilterOptionParser filter;
+    private final GapOptionParser gaps;
+    private final boolean isForPartitions;
     private boolean caughtUp;
     private long heartbeatMillis;
     private boolean json;
     private @Nullable String pushKind;
     private @Nullable String group;
+    private @Nullable PartitionKey key;
 
-    SubscriptionOptionParser(ArgumentCursor words) {
+    SubscriptionOptionParser(ArgumentCursor words, boolean isForPartitions) {
         this.words = words;
-        this.filter = new EventFilterOptionParser(words);
+        this.isForPartitions = isForPartitions;
+        this.filter =
+                new EventFilterOptionParser(words, isForPartitions ? StreamPrefixes.MAX_COUNT : 1);
+        this.gaps = new GapOptionParser(words);
     }
 
     @Nullable String group() {
         return group;
     }
 
+    GapOptions gapOptions() {
+        return new GapOptions(
+                gaps.policy(/* isCompleteByDefault= */ group != null), gaps.sinceMillis(), key);
+    }
+
     SubscriptionOptions take() {
         do {
             takeOption();
         } while (!words.atEnd());
+        checkGapOptions();
         return new SubscriptionOptions(
-                caughtUp, heartbeatMillis, filter.names(), filter.streamPrefix(), json, pushKind);
+                caughtUp, heartbeatMillis, filter.names(), filter.prefixes(), json, pushKind);
     }
 
     private void takeOption() {
@@ -90,9 +106,37 @@ final class SubscriptionOptionParser {
         } else if (words.takeKeyword(GROUP)) {
             ArgumentCursor.requireNotDuplicate(group == null, "group");
             group = GroupCommandSupport.takeGroup(words);
-        } else if (!filter.takeNames() && !filter.takeStreamPrefix()) {
+        } else if (!filter.takeNames() && !filter.takeStreamPrefix() && !takeGapOption()) {
             throw words.unexpectedArgumentError(
-                    "CAUGHTUP, HEARTBEAT, NAMES, STREAMPREFIX, FORMAT, PUSH or GROUP");
+                    isForPartitions
+                            ? "CAUGHTUP, HEARTBEAT, NAMES, STREAMPREFIX, FORMAT, PUSH, GROUP,"
+                                  + " SINCE, COMPLETE, ALLOWEXPIRED or PARTITION_KEY"
+                            : "CAUGHTUP, HEARTBEAT, NAMES, STREAMPREFIX, FORMAT, PUSH or GROUP");
+        }
+    }
+
+    private boolean takeGapOption() {
+        if (isForPartitions && words.takeKeyword(PARTITION_KEY)) {
+            ArgumentCursor.requireNotDuplicate(key == null, "partition key");
+            key = words.takePartitionKey();
+            return true;
+        }
+        return isForPartitions && gaps.takeOption();
+    }
+
+    private void checkGapOptions() {
+        if (group != null) {
+            gaps.requireValidForGroup();
+        }
+        if (group != null && key != null) {
+            throw ArgumentCursor.invalidArgument(
+                    "PARTITION_KEY cannot be combined with GROUP: a group needs the events of all"
+                            + " keys");
+        }
+        if (gaps.isSinceFirst()) {
+            throw ArgumentCursor.invalidArgument(
+                    "SINCE FIRST needs the token of EFEED: store the time of the consumer's first"
+                            + " start, and pass it after SINCE");
         }
     }
 

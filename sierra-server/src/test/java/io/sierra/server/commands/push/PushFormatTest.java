@@ -193,7 +193,7 @@ class PushFormatTest {
                 /* caughtUp= */ false,
                 /* heartbeatMillis= */ 0,
                 /* names= */ List.of(),
-                /* streamPrefix= */ new byte[] {},
+                /* streamPrefixes= */ List.of(),
                 json,
                 kind);
     }

@@ -285,7 +285,7 @@ class SubscribeArgumentsTest {
         assertThat(options.caughtUp()).isTrue();
         assertThat(options.heartbeatMillis()).isEqualTo(100);
         assertThat(options.names()).containsExactly(utf8("WITH"), utf8("Ünal"));
-        assertThat(options.streamPrefix()).isEqualTo(utf8("order-"));
+        assertThat(options.streamPrefixes()).containsExactly(utf8("order-"));
         assertThat(options.json()).isTrue();
         assertThat(options.pushKind()).isEqualTo("My.kind_1-");
     }
@@ -297,7 +297,7 @@ class SubscribeArgumentsTest {
         assertThat(options.caughtUp()).isFalse();
         assertThat(options.heartbeatMillis()).isEqualTo(3_600_000);
         assertThat(options.names()).isEmpty();
-        assertThat(options.streamPrefix()).isEmpty();
+        assertThat(options.streamPrefixes()).isEmpty();
         assertThat(options.json()).isFalse();
         assertThat(options.pushKind()).isNull();
     }
@@ -326,7 +326,6 @@ class SubscribeArgumentsTest {
                 "NAMES 1 a b | unexpected string: expected " + OPTION + ", but got 'b'",
                 "NAMES 1 a NAMES 1 b | names already specified",
                 "STREAMPREFIX | unexpected end of input: expected prefix after STREAMPREFIX",
-                "STREAMPREFIX a STREAMPREFIX a | stream prefix already specified",
                 "FORMAT XML | unexpected string: expected JSON after FORMAT, but got 'XML'",
                 "FORMAT JSON FORMAT JSON | format already specified",
                 "PUSH | unexpected end of input: expected kind after PUSH",
@@ -337,7 +336,27 @@ class SubscribeArgumentsTest {
         String words = options == null ? "" : " " + options;
 
         assertThat(rejection("ESUB s WITH" + words)).isEqualTo(problem);
-        assertThat(rejection("EPSUB * FROM 0 WINDOW 3 WITH" + words)).isEqualTo(problem);
+        assertThat(rejection("EPSUB * FROM 0 WINDOW 3 WITH" + words))
+                .isEqualTo(
+                        problem.replace(
+                                " or GROUP",
+                                ", GROUP, SINCE, COMPLETE, ALLOWEXPIRED or PARTITION_KEY"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "ESUB s WITH STREAMPREFIX a STREAMPREFIX b | stream prefix already specified",
+                "ESUB s WITH COMPLETE | unexpected string",
+                "EPSUB * WITH SINCE FIRST | SINCE FIRST needs the token of EFEED",
+                "EPSUB * WITH GROUP g SINCE 0 | SINCE cannot be combined with GROUP",
+                "EPSUB * WITH COMPLETE HISTORY GROUP g | COMPLETE HISTORY cannot be combined",
+                "EPSUB * WITH GROUP g PARTITION_KEY {a} | PARTITION_KEY cannot be combined",
+                "EPSUB * WITH PARTITION_KEY {a} PARTITION_KEY {a} | partition key already specified"
+            })
+    void inapplicableOptions_areRejected(String line, String problem) {
+        assertThat(rejection(line)).startsWith(problem);
     }
 
     @Test
