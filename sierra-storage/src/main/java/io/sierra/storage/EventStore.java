@@ -21,6 +21,8 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
+import io.sierra.storage.read.Receipt;
+import io.sierra.storage.read.ReceiptFinder;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.SnapshotFinder;
 import io.sierra.storage.read.StreamErasure;
@@ -57,6 +59,8 @@ import org.jspecify.annotations.Nullable;
  * Failure.PartitionLoading} and reads throw a {@link PartitionLoadingException}.
  */
 public final class EventStore implements AutoCloseable {
+    private static final int RECEIPTS_PER_SEARCH = 10_000;
+
     private final StoreEngine engine;
     private final Partitioning partitioning;
     private final EventReader reader;
@@ -178,7 +182,8 @@ public final class EventStore implements AutoCloseable {
      * Permanently erases the metadata and payload of a stream's events. When this method returns,
      * readers see the events at their positions, but empty and renamed. Compaction removes the
      * bytes after {@link StoreOptions#eraseDelayMillis}, once an append or {@link #eraseWhatIsDue}
-     * has started the bucket threads. Also erases the stream's snapshots.
+     * has started the bucket threads. Also erases the stream's snapshots, and the receipts of the
+     * requests that wrote the events.
      *
      * @param firstVersion inclusive
      * @param lastVersion inclusive; events that are appended later are not affected
@@ -202,7 +207,22 @@ public final class EventStore implements AutoCloseable {
         if (snapshots != null) {
             eraseSnapshots(erasure, snapshots, ends); // first, so that no crash leaves them
         }
+        eraseReceipts(erasure);
         return erase(streamId, key, firstVersion, lastVersion);
+    }
+
+    private void eraseReceipts(StreamErasure erasure) throws IOException {
+        int partitionId = partitioning.partitionOf(erasure.key());
+        List<Receipt> receipts;
+        do {
+            receipts =
+                    new ReceiptFinder(reader, partitionId, erasure, reader.watermark(partitionId))
+                            .find(RECEIPTS_PER_SEARCH)
+                            .receipts();
+            for (Receipt receipt : receipts) {
+                var _ = appendTombstone(() -> receipt.createErasure(/* user= */ null), "erased");
+            }
+        } while (receipts.size() == RECEIPTS_PER_SEARCH);
     }
 
     private void eraseSnapshots(StreamErasure erasure, StreamId snapshots, long[] ends)

@@ -1,5 +1,6 @@
 package io.sierra.storage;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -394,6 +395,27 @@ final class EmbeddedStoreTest {
             assertThat(answers).anyMatch(answer -> answer.toString().contains("planted"));
             assertThat(answers.stream().filter(answer -> versionOf(answer) == 1))
                     .hasSizeGreaterThan(10);
+        }
+    }
+
+    @Test
+    void erase_includesTheReceiptsOfTheEvents() throws IOException {
+        StreamId request = StreamId.of("request:1");
+        NewEvent receipt =
+                new NewEvent(
+                        request,
+                        "RequestCompleted".getBytes(UTF_8),
+                        /* id= */ null,
+                        new ExpectedVersion.Any(),
+                        NewEvent.NOW,
+                        "{\"versions\":{\"order-1\":0}}".getBytes(UTF_8),
+                        new byte[0]);
+        try (EventStore store = open()) {
+            var _ = store.append(store.partitionKeyOf(ORDER), List.of(event("order-1"), receipt));
+
+            assertThat(store.erase(ORDER, 0, 0)).isOne();
+
+            assertThat(store.eraseStatus(request).waiting()).isOne();
         }
     }
 }

@@ -2,6 +2,8 @@ package io.sierra.client.test;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.client.internal.codec.MetadataJsonCodec;
+import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.test.InMemoryEventStore.CommandException;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.SnapshotStreams;
@@ -13,8 +15,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes an erasure with the server's rules for partition keys and snapshots, on the store's
- * thread.
+ * Executes an erasure with the server's rules for partition keys, snapshots and receipts, on the
+ * store's thread.
  *
  * @param lastVersion inclusive
  * @param hasEventId whether the client has named the tombstone's id
@@ -80,7 +82,42 @@ record InMemoryEraser(
                 && (isWhole() || firstVersion <= version)) {
             eraseSnapshots(snapshots, key);
         }
+        eraseReceipts(key);
         return store.eraseRange(stream, key, firstVersion, lastVersion, id);
+    }
+
+    private void eraseReceipts(PartitionKey key) throws CommandException {
+        InMemoryEvent last = store.log(stream, key).at(lastVersion);
+        for (InMemoryEvent event : store.partition(store.partitionOf(key)).events()) {
+            long version = event.key().equals(key) ? lastVersionIn(event) : -1;
+            if (version >= firstVersion
+                    && (version <= lastVersion
+                            || (last != null && last.transaction().equals(event.transaction())))) {
+                var unused =
+                        store.eraseRange(
+                                event.stream(),
+                                key,
+                                event.version(),
+                                event.version(),
+                                UUID.randomUUID());
+            }
+        }
+    }
+
+    /** Returns the last version that a receipt records for the stream, or -1. */
+    private long lastVersionIn(InMemoryEvent event) {
+        if (!event.name().equals(SystemEventClassifier.RECEIPT_NAME)) {
+            return -1;
+        }
+        String versions =
+                MetadataJsonCodec.readVerbatim(new String(event.payload(), UTF_8))
+                        .getOrDefault("versions", "");
+        try {
+            return Long.parseLong(
+                    MetadataJsonCodec.readVerbatim(versions).getOrDefault(stream, "-1"));
+        } catch (NumberFormatException e) {
+            return -1;
+        }
     }
 
     private void eraseSnapshots(String snapshots, PartitionKey key) throws CommandException {

@@ -397,6 +397,20 @@ class DecisionTest {
     }
 
     @Test
+    void execute_afterAnErasureOfItsEvents_fails() {
+        book(CHECKING, 100);
+        executeTransfer();
+
+        store.client.erase(CHECKING, 0, 0, CommandId.of("other event"));
+        assertThat(executeTransfer().repeated()).isTrue();
+
+        store.client.erase(SAVINGS, CommandId.of("erase"));
+        assertThatThrownBy(this::executeTransfer)
+                .isInstanceOfSatisfying(
+                        RefusedException.class, e -> assertThat(e.code()).isEqualTo("ERASED"));
+    }
+
+    @Test
     void execute_erasedReceiptFails_andExpiredReceiptFreesTheKey() {
         book(CHECKING, 100);
         executeTransfer();

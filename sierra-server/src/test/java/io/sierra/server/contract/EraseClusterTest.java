@@ -205,4 +205,29 @@ class EraseClusterTest {
             assertThat(reply.get()).startsWith("*14").isEqualTo(replies.getFirst().get());
         }
     }
+
+    /** One of the three nodes has no replica of the partition. */
+    @Test
+    void erase_onAnyNode_includesTheReceipts() throws Exception {
+        for (int node = 0; node < NODES; node++) {
+            String stream = "customer-" + node + ":{shop}";
+            String key = "request:{shop}:" + node;
+            try (RespClient eraser = cluster.connect(node)) {
+                eraser.call("MULTI");
+                eraser.call("EAPPEND", stream, "Moved");
+                eraser.call(
+                        "EAPPEND",
+                        key,
+                        "RequestCompleted",
+                        "{\"result\":\"Main Street\",\"versions\":{\"%s\":0}}".formatted(stream));
+                eraser.call("EXEC");
+                eraser.call("ETRIM", stream, "ALL");
+
+                assertThat(eraser.call("EERASE", stream, "-", "+")).endsWith("receipts\r\n:1\r\n");
+                assertThat(eraser.call("ESCAN", key, "-", "+"))
+                        .contains("$erased")
+                        .doesNotContain("Main Street");
+            }
+        }
+    }
 }

@@ -426,4 +426,29 @@ final class ErasedEventsTransferTest {
         assertThat(run("import", file, "--erase", "--skip-bad").err())
                 .contains("line 1: the payload does not specify which events to erase");
     }
+
+    @Test
+    void erasureAfterAnImport_includesTheReceipts_althoughTheTransactionsAreSplit()
+            throws IOException {
+        for (int version = 0; version < 2; version++) {
+            String receipt =
+                    "{\"result\":\"Street %d\",\"versions\":{\"ada:{shop}\":%d}}"
+                            .formatted(version, version);
+            try (RespClient client = new RespClient(server.address())) {
+                client.call("MULTI");
+                client.call("EAPPEND", "ada:{shop}", "Moved");
+                client.call("EAPPEND", "moves:{shop}", "Counted");
+                client.call("EAPPEND", "request:{shop}:" + version, "RequestCompleted", receipt);
+                client.call("EXEC");
+            }
+        }
+        Path file = directory.resolve("receipts.jsonl");
+        run("export", file);
+        resetServer();
+        run("import", file);
+
+        ask("EERASE", "ada:{shop}", "0", "0");
+
+        assertThat(ask("EFEED")).contains("Street 1").doesNotContain("Street 0");
+    }
 }

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ErasureErrors;
 import io.sierra.server.access.Account;
+import io.sierra.server.access.User;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
@@ -15,12 +16,14 @@ import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.read.StreamErasure;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code EERASE <stream_id> <start> <end> [PARTITION_KEY <uuid>] [EVENT_ID <uuid>]}: permanently
- * erases the contents of a range of events, and of the stream's snapshots.
+ * erases the contents of a range of events, of their receipts, and of the stream's snapshots.
  */
 final class EraseCommand implements ServerCommand.NonTransactional {
 
@@ -45,7 +48,7 @@ final class EraseCommand implements ServerCommand.NonTransactional {
         return request.toRequest(
                 client,
                 hasExplicitKey ? execution::withExplicitKey : execution::withImpliedKeys,
-                (stored, out) -> request.write(stored, execution.erasesDeadline, out));
+                (stored, out) -> request.write(stored, execution.optionalFields(), out));
     }
 
     /** One execution of the command, which blocks. */
@@ -56,8 +59,9 @@ final class EraseCommand implements ServerCommand.NonTransactional {
         private final long first;
         private final long last;
 
-        /** Reaches the event loop through the completion queue. */
+        // These results reach the event loop through the completion queue.
         private boolean erasesDeadline;
+        private ReceiptEraser.Outcome receipts = ReceiptEraser.Outcome.NOTHING;
 
         Execution(
                 Node node,
@@ -70,6 +74,15 @@ final class EraseCommand implements ServerCommand.NonTransactional {
             this.request = request;
             this.first = first;
             this.last = last;
+        }
+
+        Map<String, Long> optionalFields() {
+            Map<String, Long> fields = new LinkedHashMap<>();
+            fields.put("deadlines", erasesDeadline ? 1L : 0L);
+            fields.put("receipts", (long) receipts.erased());
+            fields.put("unchecked_events", receipts.uncheckedEvents());
+            fields.values().removeIf(count -> count == 0);
+            return fields;
         }
 
         @Nullable Stored withExplicitKey(String user) throws IOException {
@@ -93,12 +106,9 @@ final class EraseCommand implements ServerCommand.NonTransactional {
 
         private @Nullable Stored erase(EventDeletionRequest keyed, String user) throws IOException {
             EraseTombstoneFactory factory = new EraseTombstoneFactory(keyed, first, last);
-            SnapshotEraser snapshots =
-                    new SnapshotEraser(
-                            node,
-                            user,
-                            account == null ? null : account.userIfRestricted(),
-                            under(keyed.key()));
+            User limits = account == null ? null : account.userIfRestricted();
+            SnapshotEraser snapshots = new SnapshotEraser(node, user, limits, under(keyed.key()));
+            ReceiptEraser receiptEraser = new ReceiptEraser(node, user, limits, under(keyed.key()));
             Stored stored =
                     keyed.appendTombstone(
                             node,
@@ -111,10 +121,18 @@ final class EraseCommand implements ServerCommand.NonTransactional {
                                                 && factory.coversDeadline(
                                                         tombstone, reader, watermark);
                                 snapshots.eraseBeforeStream(watermark);
-                                return tombstone;
+                                receipts = receiptEraser.erase(partitionId, watermark);
+                                return receipts.remaining().isEmpty()
+                                        ? tombstone
+                                        : repeatableTombstone(
+                                                keyed.key(), partitionId, watermark, user);
                             });
             if (stored != null) {
                 snapshots.eraseAfterStream(stored);
+                if (!receipts.remaining().isEmpty()) {
+                    stored.awaitVisibleOnAllNodes(node);
+                    throw receiptEraser.errorFor(receipts);
+                }
             }
             return stored;
         }
@@ -143,6 +161,16 @@ final class EraseCommand implements ServerCommand.NonTransactional {
             long version = node.reader().streamVersion(stream, factory.request().key(), watermark);
             throw ArgumentCursor.invalidArgument(
                     ErasureErrors.beyondStream(stream.toString(), version));
+        }
+
+        /**
+         * Omits the client's event id, which would make a repetition a duplicate without effect.
+         */
+        private @Nullable NewTombstone repeatableTombstone(
+                PartitionKey key, int partitionId, long watermark, String user) throws IOException {
+            EraseTombstoneFactory factory =
+                    new EraseTombstoneFactory(requestUnder(key, /* id= */ null), first, last);
+            return factory.createTombstone(node.reader(), partitionId, watermark, user);
         }
 
         private StreamErasure under(PartitionKey key) {

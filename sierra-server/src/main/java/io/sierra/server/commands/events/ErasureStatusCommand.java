@@ -2,16 +2,20 @@ package io.sierra.server.commands.events;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.status.NodeErasureStatus;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.LatestEnd;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.read.ReceiptFinder;
+import io.sierra.storage.read.StreamErasure;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalInt;
@@ -46,13 +50,59 @@ final class ErasureStatusCommand implements ServerCommand.NonTransactional {
                 .beginBlocking(() -> {
                     List<NodeErasureStatus> nodes =
                             client.node().storeStatus().eraseStatusByNode(streamId);
+                    String doubt =
+                            streamId == null
+                                            || nodes.stream()
+                                                    .noneMatch(ErasureStatusCommand::isComplete)
+                                    ? null
+                                    : problemWithReceipts(client.node(), streamId);
                     OptionalInt snapshots =
                             streamId == null
                                     ? OptionalInt.empty()
                                     : OptionalInt.of(
                                             snapshotsRemain(client.node(), streamId, nodes));
-                    return () -> write(nodes, snapshots, seesAll, client.replyWriter());
+                    return () ->
+                            write(
+                                    withDoubt(nodes, doubt),
+                                    snapshots,
+                                    seesAll,
+                                    client.replyWriter());
                 });
+    }
+
+    private static boolean isComplete(NodeErasureStatus node) {
+        return node.status() != null && node.status().waiting() == 0;
+    }
+
+    /** Returns why receipts of the stream's erased events may remain, or null if none does. */
+    private static @Nullable String problemWithReceipts(Node node, StreamId stream) {
+        PartitionKey key = node.keyRule().keyOf(stream);
+        StreamErasure all = new StreamErasure(stream, key, /* firstVersion= */ 0, Long.MAX_VALUE);
+        try {
+            ReceiptFinder finder =
+                    new ReceiptFinder(
+                            node.reader(),
+                            node.partitioning().partitionOf(key),
+                            all,
+                            LatestEnd.awaitWatermark(node, key));
+            return finder.hasReceiptOfErasedEvent()
+                    ? "receipts of erased events remain: repeat the erasure, with a new EVENT_ID or"
+                          + " without one"
+                    : null;
+        } catch (IOException e) {
+            return "the receipts of the stream cannot be checked: " + e.getMessage();
+        }
+    }
+
+    /** Reports the completed nodes as unknown, so that no client takes the erasure as complete. */
+    private static List<NodeErasureStatus> withDoubt(
+            List<NodeErasureStatus> nodes, @Nullable String doubt) {
+        return nodes.stream()
+                .map(each ->
+                        doubt != null && isComplete(each)
+                                ? new NodeErasureStatus(each.node(), /* status= */ null, doubt)
+                                : each)
+                .toList();
     }
 
     /** Returns 1 if the stream has readable snapshots, 0 if it has none, or {@link #UNKNOWN}. */

@@ -28,6 +28,7 @@ import io.sierra.storage.read.StreamTrimOperation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -238,12 +239,12 @@ public record EventDeletionRequest(
     }
 
     void write(@Nullable Stored stored, RespWriter out) {
-        write(stored, /* erasesDeadline= */ false, out);
+        write(stored, Map.of(), out);
     }
 
-    void write(@Nullable Stored stored, boolean erasesDeadline, RespWriter out) {
+    void write(@Nullable Stored stored, Map<String, Long> moreFields, RespWriter out) {
         long events = stored == null ? 0 : stored.eventCount();
-        out.writeMapHeader((events == 0 ? 2 : 7) + (erasesDeadline ? 1 : 0));
+        out.writeMapHeader((events == 0 ? 2 : 7) + moreFields.size());
         out.writeField("stream_id", streamId.utf8());
         out.writeField("events", events);
         if (stored != null && events > 0) {
@@ -253,8 +254,6 @@ public record EventDeletionRequest(
             out.writeField("partition_id", stored.partitionId);
             out.writeField("partition_sequence", stored.partitionSequence);
         }
-        if (erasesDeadline) {
-            out.writeField("deadlines", 1);
-        }
+        moreFields.forEach(out::writeField);
     }
 }
