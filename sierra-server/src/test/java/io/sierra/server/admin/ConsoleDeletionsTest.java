@@ -2,6 +2,7 @@ package io.sierra.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,6 +83,56 @@ final class ConsoleDeletionsTest extends ConsoleBrowserFixture {
         browser.await(".timeline .said", "This stream has no events.");
         browser.await(".event .problem", "The event was deleted");
         assertThat(browser.textOf("main")).doesNotContain("Ann");
+    }
+
+    @Test
+    void groupPage_dropsTheReasonsOfErasedAndDeletedStreams() throws IOException {
+        run("EAPPEND", "order-2", "Named", "Dora");
+        client.call("HELLO", "3");
+        parkAllStreams();
+        open("consumers?group=billing");
+        browser.await(".reasons", "address-of-order-1!");
+
+        run("EERASE", "order-1", "1", "1");
+        browser.await(".reasons", "The reason is erased");
+        assertThat(browser.textOf("main"))
+                .contains("address-of-order-12!")
+                .doesNotContain("address-of-order-1!");
+
+        run("ETRIM", "order-12", "ALL", "FORCE");
+        browser.await(".reasons details:first-child summary", "2 parked");
+        assertThat(browser.textOf("main"))
+                .contains("address-of-order-2!")
+                .doesNotContain("address-of-order-12!");
+    }
+
+    @Test
+    void openEvent_dropsItsReason_ifAnotherEventOfTheStreamIsErased() throws IOException {
+        client.call("HELLO", "3");
+        parkAllStreams();
+        open("streams/order-1?event=0");
+        browser.await(".event .set-aside", "address-of-order-1!");
+
+        run("EERASE", "order-1", "1", "1");
+
+        browser.await(".event .set-aside", "The reason is erased");
+    }
+
+    private void parkAllStreams() throws IOException {
+        String poll = "EFEED GROUP billing w STREAMPREFIX order-";
+        RespReply page = RespReply.parse(client.call(poll.split(" ")));
+        StringBuilder request = new StringBuilder(poll + " ACK " + page.get("token").text());
+        for (RespReply event : page.events()) {
+            if (event.get("stream_version").number() == 0) {
+                request.append(
+                        " REJECT %d %d address-of-%s! PARK"
+                                .formatted(
+                                        event.get("partition_id").number(),
+                                        event.get("partition_sequence").number(),
+                                        event.get("stream_id").text()));
+            }
+        }
+        run(request.toString().split(" "));
     }
 
     @Test

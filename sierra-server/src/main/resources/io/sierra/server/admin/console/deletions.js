@@ -59,6 +59,14 @@ export class Deletions extends EventTarget {
         return this.#tombstones.apply(events);
     }
 
+    /**
+     * @param {{stream_id: string, partition_key: string, stream_version: number}} event
+     * @returns {boolean} true if the server has removed the reason for which a group rejected the event
+     */
+    removesReasonOf(event) {
+        return this.#tombstones.removesReasonOf(event);
+    }
+
     close() {
         this.#isClosed = true;
         clearTimeout(this.#timer);

@@ -75,7 +75,7 @@ export class EraseButton {
             element('form', {class: 'column', submit},
                 element('h2', {id: 'erase-title'}, `Permanently erase ${subject}?`),
                 element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)),
-                    `, ${scope}, will be erased. Snapshots are erased too.`),
+                    `, ${scope}, will be erased. Snapshots and receipts are erased too.`),
                 element('ul', {class: 'stages'}, STAGES.map((stage) => element('li', {}, stage))),
                 field('Type the stream ID to confirm', typed), said,
                 element('span', {class: 'buttons'}, erase,

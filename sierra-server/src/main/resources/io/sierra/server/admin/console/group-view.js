@@ -1,7 +1,9 @@
 import {listPartitionGroups} from './backlog.js';
 import {groupRow, groupTable} from './consumers-view.js';
 import {Coverage, CoverageNotice} from './coverage.js';
+import {Deletions} from './deletions.js';
 import {announce, element, emptiness, field} from './dom.js';
+import {GapNotice} from './gap-notice.js';
 import {hiddenActions, partitionGroupActions} from './group-actions.js';
 import {readInfo} from './info.js';
 import {mayRun} from './permissions.js';
@@ -11,12 +13,14 @@ import {clock, counted} from './text.js';
 
 const BATCH_STREAMS = 1000;
 
-/** The page of one consumer group. It refreshes only on request, so that no row moves under the pointer. */
+/** The page of one consumer group. It refreshes only on request, so that no row moves under the pointer, but drops erased reasons. */
 export class GroupView {
     #session;
     #name = '';
     /** Changes to cancel the running load. */
     #generation = 0;
+    /** @type {Deletions | null} */
+    #deletions = null;
     #search = nameInput({type: 'search'});
     element = element('section', {class: 'page group', 'aria-labelledby': 'group-title'});
 
@@ -35,6 +39,7 @@ export class GroupView {
 
     close() {
         this.#generation++;
+        this.#deletions?.close();
     }
 
     /** @returns {Promise<void>} */
@@ -43,10 +48,15 @@ export class GroupView {
         const status = element('p', {class: 'said'}, 'Loading …');
         const body = element('div', {class: 'part'});
         const [session, coverage, notice] = [this.#session, new Coverage(), new CoverageNotice(reload)];
+        const [deletions, gap] = [new Deletions(session), new GapNotice(reload)];
+        this.#deletions?.close();
+        this.#deletions = deletions;
+        deletions.addEventListener('gap', () => gap.show(deletions.gap));
         this.element.replaceChildren(element('a', {href: '#/consumers'}, 'All consumers'),
             element('h1', {id: 'group-title'}, 'Consumer group ', element('bdi', {}, name)),
             element('div', {class: 'line'}, status, element('button', {type: 'button', class: 'refresh', click: reload}, 'Refresh')),
-            notice.element, body);
+            notice.element, gap.element, body);
+        await deletions.ready;
         await coverage.attempt('server time', () => readInfo(session));
         const [group] = await coverage.attempt('summary', () => listPartitionGroups(session, coverage, name)) ?? [];
         if (group) {
@@ -61,7 +71,7 @@ export class GroupView {
         const mayChange = await mayRun(session, 'EGROUP');
         if (result && generation === this.#generation) {
             const none = coverage.isComplete ? 'No streams are parked or delayed' : 'No parked or delayed streams are visible';
-            body.append(...result.streams.length > 0 ? this.#list(name, result.streams, mayChange)
+            body.append(...result.streams.length > 0 ? this.#list(name, result.streams, mayChange, deletions)
                 : [emptiness(result.exists ? none : 'No EFEED or EPSUB group has this name')]);
         }
         notice.show(coverage);
@@ -87,10 +97,12 @@ export class GroupView {
         return {exists: true, streams};
     }
 
-    /** @type {(name: string, streams: object[], mayChange: boolean) => HTMLElement[]} */
-    #list(name, streams, mayChange) {
+    /** @type {(name: string, streams: object[], mayChange: boolean, deletions: Deletions) => HTMLElement[]} */
+    #list(name, streams, mayChange, deletions) {
         const list = new SetAside(this.#session, name, streams, mayChange);
         this.#search.oninput = () => list.show(this.#search.value);
+        deletions.addEventListener('deletion', () => list.dropReasons(deletions) && list.show(this.#search.value));
+        list.dropReasons(deletions);
         list.show(this.#search.value);
         const ask = () => new Question([element('p', {}, 'The group ', named(name),
             ' will retry all its parked and delayed streams now, including those that are not shown.')],

@@ -31,17 +31,27 @@ export class SetAside {
         this.#session = session;
         this.#group = group;
         this.#mayChange = mayChange;
-        this.#streams = streams.map((one) => ({...one, stream_id: text(one.stream_id), reason: reasonOf(one)}))
+        this.#streams = streams.map((one) => ({...one, stream_id: text(one.stream_id)}))
             .sort((a, b) => isParked(b) - isParked(a) || a.time - b.time);
+    }
+
+    /**
+     * @param {import('./deletions.js').Deletions} deletions
+     * @returns {boolean} true if a reason was removed, so that {@link show} has to follow
+     */
+    dropReasons(deletions) {
+        const outdated = this.#streams.filter((one) => one.reason && deletions.removesReasonOf({...one, partition_key: text(one.partition_key)}));
+        outdated.forEach((one) => delete one.reason);
+        return outdated.length > 0;
     }
 
     /** Shows the streams whose id or reason contains a text. The rarest reasons share one section. */
     show(search) {
-        const found = this.#streams.filter((one) => one.stream_id.includes(search) || one.reason.includes(search));
-        const sections = [...Map.groupBy(found, (one) => one.reason)].sort(([, a], [, b]) => b.length - a.length);
+        const found = this.#streams.filter((one) => one.stream_id.includes(search) || reasonOf(one).includes(search));
+        const sections = [...Map.groupBy(found, reasonOf)].sort(([, a], [, b]) => b.length - a.length);
         const rare = new Map(sections.splice(MAX_REASONS));
         if (rare.size > 0) {
-            sections.push([counted(rare.size, 'other reason'), found.filter((one) => rare.has(one.reason))]);
+            sections.push([counted(rare.size, 'other reason'), found.filter((one) => rare.has(reasonOf(one)))]);
         }
         this.element.replaceChildren(...found.length === 0 ? [emptiness('No streams match')]
             : sections.map(([title, streams]) => this.#section(title, streams, found.length <= PAGE_ROWS || sections.length === 1)));
@@ -67,7 +77,7 @@ export class SetAside {
         turn(0);
         const parked = streams.filter(isParked).length;
         const totals = [parked > 0 && `${count(parked)} parked`, parked < streams.length && `${count(streams.length - parked)} delayed`];
-        return element('details', {open, class: title === streams[0].reason && 'one-reason'},
+        return element('details', {open, class: title === reasonOf(streams[0]) && 'one-reason'},
             element('summary', {}, element('bdi', {class: 'reason'}, title), ' ',
                 element('small', {class: parked > 0 && 'warning'}, totals.filter(Boolean).join(', '))), pager, table.element);
     }

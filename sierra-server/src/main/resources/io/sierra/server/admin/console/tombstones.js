@@ -43,6 +43,14 @@ export class Tombstones {
             .map((event) => !isErased(event) && this.#wasErased(event) ? asErased(event) : event);
     }
 
+    /**
+     * @param {{stream_id: string, partition_key: string, stream_version: number}} event
+     * @returns {boolean} true if the server has removed the reason for which a group rejected the event
+     */
+    removesReasonOf(event) {
+        return this.#erasures.has(streamKey(event.stream_id, event.partition_key)) || this.#hasExpired(event);
+    }
+
     #hasExpired(event) {
         const id = streamKey(event.stream_id, event.partition_key);
         return event.stream_version <= (this.#lastTrimmed.get(id) ?? -1)
