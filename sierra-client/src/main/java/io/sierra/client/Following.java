@@ -4,16 +4,17 @@ import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.CheckpointDivergenceCheck;
-import io.sierra.client.internal.projection.SubscriptionGapCheck;
-import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.GapPolicy;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.id.PartitionKey;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
@@ -41,7 +42,7 @@ public final class Following<E> {
     private Positions start = Positions.START;
     private Consumer<Positions> onCaughtUp = positions -> {};
     private boolean isByPartition;
-    private boolean allowsExpired;
+    private @Nullable Instant allowedUntil;
 
     Following(ClientContext context, ToIntFunction<PartitionKey> partitionOf, EventTypes<E> types) {
         this.context = context;
@@ -56,7 +57,7 @@ public final class Following<E> {
         copy.start = start;
         copy.onCaughtUp = onCaughtUp;
         copy.isByPartition = isByPartition;
-        copy.allowsExpired = allowsExpired;
+        copy.allowedUntil = allowedUntil;
         change.accept(copy);
         return copy;
     }
@@ -110,12 +111,19 @@ public final class Following<E> {
     }
 
     /**
-     * Skips events that were trimmed or expired before the subscription could read them. By
-     * default, it ends there with an {@link ExpiredEventsException}. The names of expired events
-     * are unknown, so all selected streams count.
+     * Accepts every gap, also future ones. By default, the subscription ends with an {@link
+     * ExpiredEventsException} if an event that existed at its first start is no longer available.
      */
     public Following<E> allowExpired() {
-        return with(copy -> copy.allowsExpired = true);
+        return allowExpired(GapPolicy.FOREVER);
+    }
+
+    /**
+     * Accepts the gaps of trims and losses up to a time, and no later ones. The {@link
+     * ExpiredEventsException} names the time to pass. Cannot be combined with {@link #stream}.
+     */
+    public Following<E> allowExpired(Instant until) {
+        return with(copy -> copy.allowedUntil = Objects.requireNonNull(until));
     }
 
     /** Sets the checkpoint to start from. The default is {@link Positions#START}. */
@@ -143,6 +151,12 @@ public final class Following<E> {
                     "a stream subscription cannot start from partition positions: resume it at the"
                             + " version of the last event plus 1");
         }
+        GapPolicy gaps = new GapPolicy(GapPolicy.Needs.EVENTS, allowedUntil);
+        if (scope.stream() != null && gaps.allowsSome()) {
+            throw new IllegalArgumentException(
+                    "a stream subscription cannot accept gaps up to a time: start it at the version"
+                            + " after the gap");
+        }
         Positions positions =
                 start.isLatest() ? context.dispatcher().await(context.endPositions()) : start;
         SubscriptionFilter followed = scope;
@@ -152,7 +166,10 @@ public final class Following<E> {
             AnchoredCheckpoint checkpoint =
                     AnchoredPositions.checkpointsOf(positions.next())
                             .getOrDefault(partition, AnchoredCheckpoint.START);
-            positions = new Positions(new AnchoredPositions(Map.of(partition, checkpoint)));
+            long startMillis = AnchoredPositions.startOf(positions.next());
+            positions =
+                    new Positions(
+                            new AnchoredPositions(Map.of(partition, checkpoint), startMillis));
         }
         String name = "the subscription to " + followed;
         SubscriptionRunner runner =
@@ -172,13 +189,11 @@ public final class Following<E> {
         if (!isByPartition && range == null && scope.stream() == null) {
             runner = runner.inTimeOrder(context.connector().name());
         }
-        if (!allowsExpired) {
-            EventLookup lookup = new EventLookup(context.dispatcher());
-            runner =
-                    runner.checking(
-                            new SubscriptionGapCheck(name, lookup, scope.prefixes(), range));
-        }
-        return new SubscriptionHandle(runner.begin());
+        return new SubscriptionHandle(
+                runner.checking(name, gaps, /* onSkipped= */ null)
+                        .checkingOnly(range == null ? null : range.key())
+                        .begin()
+                        .awaitStart());
     }
 
     private boolean selects(StoredEvent event) {

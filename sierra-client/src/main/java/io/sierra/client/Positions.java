@@ -20,7 +20,9 @@ public record Positions(Map<Integer, Long> next) {
 
     /** Copies the map and sorts it by partition. */
     public Positions {
-        next = new AnchoredPositions(AnchoredPositions.checkpointsOf(next));
+        next =
+                new AnchoredPositions(
+                        AnchoredPositions.checkpointsOf(next), AnchoredPositions.startOf(next));
     }
 
     /** Returns a marker that starts a subscription after all existing events. */
@@ -38,16 +40,20 @@ public record Positions(Map<Integer, Long> next) {
      * @throws IllegalArgumentException if the text is malformed
      */
     public static Positions parse(String text) {
+        String[] parts = text.split("@", 2);
         try {
+            Map<Integer, AnchoredCheckpoint> checkpoints =
+                    Arrays.stream(parts[0].split(" ", -1))
+                            .filter(word -> !word.isEmpty())
+                            .map(word -> word.split("=", 2))
+                            .collect(
+                                    Collectors.toMap(
+                                            pair -> Integer.valueOf(pair[0]),
+                                            pair -> AnchoredCheckpoint.parse(pair[1])));
             return new Positions(
-                    new AnchoredPositions(
-                            Arrays.stream(text.split(" ", -1))
-                                    .filter(word -> !word.isEmpty())
-                                    .map(word -> word.split("=", 2))
-                                    .collect(
-                                            Collectors.toMap(
-                                                    pair -> Integer.valueOf(pair[0]),
-                                                    pair -> AnchoredCheckpoint.parse(pair[1])))));
+                    parts.length == 1
+                            ? new AnchoredPositions(checkpoints)
+                            : new AnchoredPositions(checkpoints, Long.parseUnsignedLong(parts[1])));
         } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
             throw new IllegalArgumentException(
                     "invalid positions \"" + text + "\": expected a form like \"0=17 5=3\"");
@@ -57,12 +63,15 @@ public record Positions(Map<Integer, Long> next) {
     /**
      * Returns the positions with a hash of each partition's last event, such as {@code
      * 0=17:16:9f6b507b}. The hashes let a subscription that resumes here detect a restored store,
-     * even after the store has grown past these positions again.
+     * even after the store has grown past these positions again. Until the subscription has caught
+     * up, the text ends with its start, as in {@code @1767225600000}.
      */
     public String toCheckpoint() {
+        long start = AnchoredPositions.startOf(next);
+        String suffix = start == AnchoredPositions.impliedStartOf(next) ? "" : "@" + start;
         return AnchoredPositions.checkpointsOf(next).entrySet().stream()
                 .map(entry -> entry.getKey() + "=" + entry.getValue())
-                .collect(Collectors.joining(" "));
+                .collect(Collectors.joining(" ", "", suffix));
     }
 
     /** Returns the positions in the format {@code 0=17 5=3}, which {@link #parse} reads. */

@@ -4,7 +4,6 @@ import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.projection.CheckpointStore;
 import io.sierra.client.internal.projection.DeadLetterQueue;
 import io.sierra.client.internal.projection.DeletionPolicy;
-import io.sierra.client.internal.projection.ExpiredEventPolicy;
 import io.sierra.client.internal.projection.FileCheckpointStore;
 import io.sierra.client.internal.projection.HistoryGapCheck;
 import io.sierra.client.internal.projection.KeyedExecutor;
@@ -27,15 +26,18 @@ import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.internal.sql.TableName;
+import io.sierra.client.internal.subscription.GapPolicy;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -69,7 +71,7 @@ public final class Processor<E> {
     private List<TableName> tables = List.of();
     private @Nullable DeletionHandler onDeletion;
     private boolean startsFromNow;
-    private boolean allowsExpired;
+    private @Nullable Instant allowedUntil;
 
     /** The number of fixed shares; 0 unless {@link #share} was called. */
     private int shareCount;
@@ -150,7 +152,7 @@ public final class Processor<E> {
         tables = other.tables;
         onDeletion = other.onDeletion;
         startsFromNow = other.startsFromNow;
-        allowsExpired = other.allowsExpired;
+        allowedUntil = other.allowedUntil;
         shareCount = other.shareCount;
         assignor = other.assignor;
         leases = other.leases;
@@ -209,19 +211,27 @@ public final class Processor<E> {
     }
 
     /**
-     * Skips events that were trimmed or expired before the processor could read them, logs a
-     * warning and reports them in its state. A projection also skips erased events. By default, the
-     * processor stops with an {@link ExpiredEventsException}. The names of expired events are
-     * unknown, so all streams with the {@linkplain #streamsWithPrefix prefix} count.
+     * Accepts every gap, also future ones. The processor logs a warning and reports skipped events
+     * in its state. By default, it stops with an {@link ExpiredEventsException}: a reaction if an
+     * event that existed at its first start is no longer available, and a projection also if events
+     * were deleted earlier.
      */
     public Processor<E> allowExpired() {
-        return with(copy -> copy.allowsExpired = true);
+        return allowExpired(GapPolicy.FOREVER);
+    }
+
+    /**
+     * Accepts the gaps of trims, erasures and losses up to a time, and no later ones. The {@link
+     * ExpiredEventsException} names the time to pass.
+     */
+    public Processor<E> allowExpired(Instant until) {
+        return with(copy -> copy.allowedUntil = Objects.requireNonNull(until));
     }
 
     /**
      * Makes {@code intoSql} pass each erasure and trim of the selected streams to a handler,
-     * exactly once and after the deleted events. The projection then skips erased events, instead
-     * of stopping with an {@link ExpiredEventsException}.
+     * exactly once and after the deleted events. Erased events, and streams that were deleted
+     * before the projection's start, then cause no {@link ExpiredEventsException}.
      */
     public Processor<E> onDeletion(DeletionHandler handler) {
         return with(copy -> copy.onDeletion = handler);
@@ -402,7 +412,8 @@ public final class Processor<E> {
                                 deletions(),
                                 onDeletion == null ? null : onDeletion::handle),
                         mode,
-                        isolation));
+                        isolation),
+                projectionGaps());
     }
 
     private ReadModelTables readModelTables() {
@@ -413,7 +424,13 @@ public final class Processor<E> {
         if (onDeletion != null) {
             return DeletionPolicy.HANDLE;
         }
-        return allowsExpired ? DeletionPolicy.IGNORE : DeletionPolicy.FAIL;
+        return projectionGaps().allowsAll() ? DeletionPolicy.IGNORE : DeletionPolicy.FAIL;
+    }
+
+    private GapPolicy projectionGaps() {
+        return new GapPolicy(
+                onDeletion == null ? GapPolicy.Needs.HISTORY : GapPolicy.Needs.STREAMS,
+                allowedUntil);
     }
 
     /**
@@ -445,14 +462,14 @@ public final class Processor<E> {
                             .formatted(name));
         }
         try {
-            if (!allowsExpired) {
-                new HistoryGapCheck(dispatcher, name, selection(), deletions()).run();
-            }
             new ProjectionReset(
                             withTablePolicy(store, database),
                             selection(),
                             tables.isEmpty() ? null : readModelTables())
-                    .run(cleaner::clear);
+                    .run(
+                            new HistoryGapCheck(dispatcher, name, deletions(), projectionGaps()),
+                            dispatcher.await(client.context().serverMillis()),
+                            cleaner::clear);
         } catch (ExpiredEventsException | ProjectionException e) {
             throw e;
         } catch (Exception e) {
@@ -544,7 +561,8 @@ public final class Processor<E> {
                         selection(),
                         new EventLookup(dispatcher),
                         retries,
-                        handler::handle));
+                        handler::handle),
+                new GapPolicy(GapPolicy.Needs.EVENTS, allowedUntil));
     }
 
     private KeyedExecutor executor(int defaultCount) {
@@ -555,7 +573,7 @@ public final class Processor<E> {
         return new ProcessorSelection(prefixes, versions);
     }
 
-    private Subscription start(CheckpointStore store, ProcessorWorker<E> worker) {
+    private Subscription start(CheckpointStore store, ProcessorWorker<E> worker, GapPolicy gaps) {
         ProcessorRunner processor =
                 new ProcessorRunner(
                         client.context(),
@@ -569,7 +587,7 @@ public final class Processor<E> {
                                 divergenceAdvice(store, worker)),
                         leases == null ? assignor : leaseAssignor(leases, worker.isInTimeOrder()),
                         worker,
-                        new ExpiredEventPolicy(name, allowsExpired));
+                        gaps);
         boolean canRegister =
                 startsFromNow
                         || !(store instanceof StreamCheckpointStore)

@@ -70,7 +70,7 @@ public final class ProcessorMetrics implements MeterBinder {
                 .tags(tags)
                 .register(registry);
         Gauge.builder("sierra.processor.expired", processor, ProcessorRunner::expired)
-                .description("Expired events that were skipped since the start or the last rebuild")
+                .description("Gaps that were skipped since the start or the last rebuild")
                 .tags(tags)
                 .register(registry);
         Gauge.builder(

@@ -38,7 +38,8 @@ public abstract class Subscription implements AutoCloseable {
 
     /**
      * Waits until the last event of an append has been handled or filtered out. For a {@link
-     * Processor}, any instance may handle the event. An event that has expired counts as handled.
+     * Processor}, any instance may handle the event. An event that a trim hides from the
+     * subscription counts as handled.
      *
      * @return false if the wait timed out or was interrupted, if the subscription ended first, if
      *     the stream is {@linkplain ParkedEvents parked} at or before the event, or if the store

@@ -5,12 +5,15 @@ import io.sierra.client.internal.group.ConsumerGroupSettings;
 import io.sierra.client.internal.group.GroupConsumerPool;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.GapPolicy;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.id.StreamId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -116,11 +119,20 @@ public final class Workers<E> {
     }
 
     /**
-     * Skips expired events. By default, the workers stop with {@link ExpiredEventsException} at an
-     * event of their streams that has expired before its delivery.
+     * Accepts every gap, also future ones. By default, the workers stop with an {@link
+     * ExpiredEventsException} if an event that existed at the group's start is no longer available.
      */
     public Workers<E> allowExpired() {
-        return with(copy -> copy.allowsExpired = true);
+        return allowExpired(GapPolicy.FOREVER);
+    }
+
+    /**
+     * Accepts the gaps of trims and losses up to a time, and no later ones. The {@link
+     * ExpiredEventsException} names the time to pass. Cannot be combined with {@link #stream}.
+     */
+    public Workers<E> allowExpired(Instant until) {
+        GapPolicy gaps = new GapPolicy(GapPolicy.Needs.EVENTS, Objects.requireNonNull(until));
+        return with(copy -> copy.gaps = gaps);
     }
 
     /** Consumes one stream, which need not exist yet, as a group of {@code XREADGROUP}. */
@@ -209,6 +221,11 @@ public final class Workers<E> {
             if (!settings.prefixes.equals(StreamPrefixes.ALL) || settings.filterVersion > 0) {
                 throw new IllegalArgumentException(
                         "stream cannot be combined with streamsWithPrefix or filterVersion");
+            }
+            if (settings.gaps.allowsSome()) {
+                throw new IllegalArgumentException(
+                        "the workers of one stream cannot accept gaps up to a time: call"
+                                + " allowExpired() without a time");
             }
         } else if (settings.maxDeliveries < 2 || settings.maxDeliveries > MAX_FEED_DELIVERIES) {
             throw new IllegalArgumentException(

@@ -3,6 +3,8 @@ package io.sierra.spring;
 import io.sierra.client.Deletion;
 import io.sierra.client.Recorded;
 import java.lang.reflect.Method;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,6 +50,9 @@ final class HandlerMethod {
     /** The projection's tables; empty for a reaction. */
     final List<String> tables;
 
+    /** The time up to which gaps are accepted, if the handler sets one. */
+    final @Nullable Instant allowedUntil;
+
     private final String name;
     private final boolean takesRecorded;
 
@@ -65,6 +70,7 @@ final class HandlerMethod {
         target = new BeanMethod(bean, method, isProjection);
         name = resolve(attributes.getString("name"), target, beans);
         streams = resolve(attributes.getString("streams"), target, beans);
+        allowedUntil = allowedUntilIn(beans);
         cleaner = isProjection ? cleaners.remove(name) : null;
         onDeletion = isProjection ? deleters.remove(name) : null;
         String[] named = isProjection ? attributes.getStringArray("tables") : new String[0];
@@ -97,6 +103,21 @@ final class HandlerMethod {
                 takesBatch && !isProjection,
                 "takes a batch of events",
                 "Take a single event: reactions are retried and parked individually");
+    }
+
+    private @Nullable Instant allowedUntilIn(ConfigurableListableBeanFactory beans) {
+        String time = resolve(attributes.getString("allowExpiredUntil"), target, beans);
+        target.rejectIf(
+                !time.isEmpty() && attributes.getBoolean("allowExpired"),
+                "sets both allowExpired and allowExpiredUntil",
+                "Remove allowExpired, which accepts every gap");
+        try {
+            return time.isEmpty() ? null : Instant.parse(time);
+        } catch (DateTimeParseException e) {
+            throw new SierraSetupException(
+                    "%s has the invalid allowExpiredUntil \"%s\"".formatted(target, time),
+                    "Set a time such as 2027-01-09T18:29:56.123Z");
+        }
     }
 
     /** Finds the handler methods of all beans, by processor name. */

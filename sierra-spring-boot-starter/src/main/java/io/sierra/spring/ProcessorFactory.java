@@ -91,6 +91,8 @@ final class ProcessorFactory {
         Processor.EventHandler<Object> single = event -> handle(handler, List.of(event), registry);
         if (handler.attributes.getBoolean("allowExpired")) {
             processor = processor.allowExpired();
+        } else if (handler.allowedUntil != null) {
+            processor = processor.allowExpired(handler.allowedUntil);
         }
         if (!handler.isProjection && handler.attributes.getBoolean("startFromNow")) {
             processor = processor.startFromNow();

@@ -66,6 +66,12 @@ public @interface Projection {
      */
     boolean allowExpired() default false;
 
+    /**
+     * A time, such as {@code 2027-01-09T18:29:56.123Z}, up to which the gaps of trims, erasures and
+     * losses are accepted. The exception at a gap names the time to set. May be a placeholder.
+     */
+    String allowExpiredUntil() default "";
+
     /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;
 }

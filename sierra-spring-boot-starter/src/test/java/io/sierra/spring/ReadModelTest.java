@@ -18,6 +18,7 @@ import io.sierra.testing.SystemTest;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -131,6 +132,9 @@ class ReadModelTest extends AbstractStarterTest {
 
         @Projection(name = "lenient", tables = "totals", allowExpired = true)
         void lenient(Placed placed) {}
+
+        @Projection(name = "accepting", tables = "totals", allowExpiredUntil = "${shop.accepted}")
+        void accepting(Placed placed) {}
     }
 
     record CustomerProjection(JdbcClient jdbc) {
@@ -218,13 +222,15 @@ class ReadModelTest extends AbstractStarterTest {
     void expiredEvents_stopOnlyHandlersThatRequireAllEvents() {
         Appended last = append("a", new Placed("c", 1), new Placed("c", 2));
         client.trimBefore("a", 1);
-        withJdbc.withBean(ExpiryHandlers.class)
+        withJdbc.withPropertyValues("shop.accepted=" + Instant.now().plusSeconds(1))
+                .withBean(ExpiryHandlers.class)
                 .run(context -> {
+                    awaitPast(context, "accepting", last);
+                    awaitPast(context, "strict reaction", last);
                     awaitPast(context, "lenient", last);
                     assertThat(stateOf(context, "lenient").reason()).contains("skipped expired");
-                    for (String name : List.of("strict projection", "strict reaction")) {
-                        assertThat(awaitEnd(context, name)).contains("have expired");
-                    }
+                    assertThat(awaitEnd(context, "strict projection"))
+                            .contains("have expired", "allowExpiredUntil");
                 });
     }
 

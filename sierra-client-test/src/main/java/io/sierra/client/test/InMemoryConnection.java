@@ -103,7 +103,10 @@ final class InMemoryConnection {
                 open = null;
                 execute(begun == null ? new Transaction() : begun, out);
             }
-            case "HELLO" -> out.map(1).bulk("num_partitions").number(store.partitionCount());
+            case "HELLO" -> {
+                out.map(2).bulk("num_partitions").number(store.partitionCount());
+                out.bulk("time").number(store.call(store.deletions::startMillis));
+            }
             case TestStore.ADVANCE -> {
                 long millis = words.number("milliseconds");
                 out.number(store.call(() -> store.advance(millis)));

@@ -59,7 +59,11 @@ record InMemoryEvent(
                 InMemoryTombstone.ERASED_NAME,
                 NOTHING,
                 NOTHING,
-                formerName == null ? name : formerName);
+                originalName());
+    }
+
+    String originalName() {
+        return formerName == null ? name : formerName;
     }
 
     /** Returns true if this event holds the checkpoints of a processor. */

@@ -27,6 +27,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,8 @@ class InMemoryEventStore {
 
     /** How long erased contents are reported as still in files. A real server takes an hour. */
     private static final long ERASE_MILLIS = 1_000;
+
+    final InMemoryDeletionHistory deletions = new InMemoryDeletionHistory(this::nowMillis);
 
     private final List<InMemoryEventLog> partitions = new ArrayList<>();
     private final Map<StreamKey, InMemoryEventLog> streams = new HashMap<>();
@@ -342,13 +345,14 @@ class InMemoryEventStore {
                     "INVALIDARG event %d of stream %s has its latest positions and stays: it is the latest checkpoint of a consumer group or processor, so only earlier events can be erased"
                             .formatted(end, stream));
         }
-        List<InMemoryEvent> events =
-                all.stream()
-                        .filter(event ->
-                                event.version() >= firstVersion
-                                        && event.version() <= lastVersion
-                                        && event.version() < end)
-                        .toList();
+        Predicate<InMemoryEvent> isInRange =
+                event ->
+                        event.version() >= firstVersion
+                                && event.version() <= lastVersion
+                                && event.version() < end;
+        deletions.eraseTrimmed(
+                isInRange.and(event -> event.stream().equals(stream) && event.key().equals(key)));
+        List<InMemoryEvent> events = all.stream().filter(isInRange).toList();
         if (events.isEmpty()) {
             long last = Math.max(0, end - 1);
             if (firstVersion <= last && lastVersion >= last) {
@@ -371,6 +375,7 @@ class InMemoryEventStore {
                     storeTombstone(key, id, InMemoryTombstone.EVENT_NAME, payload);
             return note(new InMemoryTombstone(stream, next, next - 1, tombstone));
         }
+        events.forEach(deletions::onErased);
         events.forEach(event -> put(event.erased()));
         InMemoryEvent first = events.get(0);
         InMemoryEvent last = events.get(events.size() - 1);
@@ -530,6 +535,7 @@ class InMemoryEventStore {
 
     /** Removes an event but keeps its id for deduplication, as a server does for an hour. */
     private void remove(InMemoryEvent event) {
+        deletions.onTrimmed(event);
         partitions.get(event.partition()).remove(event.sequence());
         log(event.stream(), event.key()).remove(event.version());
     }

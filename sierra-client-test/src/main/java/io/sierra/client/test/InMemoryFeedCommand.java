@@ -3,7 +3,6 @@ package io.sierra.client.test;
 import io.sierra.client.test.InMemoryEventStore.CommandException;
 import io.sierra.protocol.consumer.EventHash;
 import io.sierra.protocol.consumer.FeedToken;
-import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.id.SystemStreamKind.Reader;
 import java.nio.charset.StandardCharsets;
@@ -28,8 +27,8 @@ final class InMemoryFeedCommand {
     private final InMemoryEventStore store;
     private final FeedToken token;
     private final List<InMemoryEvent> page = new ArrayList<>();
-    private final StreamPrefixes prefixes;
-    private List<String> names = List.of();
+    private final InMemoryConsumerView view;
+    private boolean isDryRun;
     private long blockMillis;
     private boolean isCaughtUp;
     private boolean hasExpired;
@@ -37,27 +36,25 @@ final class InMemoryFeedCommand {
     InMemoryFeedCommand(ArgumentParser words, InMemoryEventStore store) throws CommandException {
         this.store = store;
         byte[] after = {};
-        List<String> given = new ArrayList<>();
+        view = new InMemoryConsumerView(store);
         while (words.hasNext()) {
             if (words.skipIf("AFTER")) {
                 after = words.bytes("token after AFTER");
-            } else if (words.skipIf("STREAMPREFIX")) {
-                given.add(words.next("text after STREAMPREFIX"));
-            } else if (words.skipIf("NAMES")) {
-                names = words.eventNames();
+            } else if (words.skipIf("DRYRUN")) {
+                isDryRun = true;
             } else if (words.skipIf("BLOCK")) {
                 blockMillis = words.number("number after BLOCK");
             } else if (words.skipIf("NAME")) {
                 words.next("text after NAME");
-            } else {
-                throw words.unexpected("AFTER, STREAMPREFIX, NAMES, BLOCK, NAME or end of input");
+            } else if (!view.parseOption(words)) {
+                throw words.unexpected("an option of the feed or end of input");
             }
         }
-        prefixes = new StreamPrefixes(given);
+
         int filterHash =
                 FeedToken.filterHashOf(
-                        names.stream().map(InMemoryFeedCommand::utf8).toList(),
-                        prefixes.hashedBytes());
+                        view.names().stream().map(InMemoryFeedCommand::utf8).toList(),
+                        view.prefixes().hashedBytes());
         try {
             token =
                     after.length == 0
@@ -108,12 +105,20 @@ final class InMemoryFeedCommand {
             addHead(partition, heads);
         }
         while (!heads.isEmpty() && page.size() < PAGE_EVENTS) {
+            String gap = view.gapAt(heads.element());
+            if (gap != null && page.isEmpty()) {
+                throw new CommandException(gap);
+            } else if (gap != null) {
+                break;
+            }
             InMemoryEvent event = heads.remove();
-            if (isSelected(event)) {
+            boolean isHidden = view.isHidden(event);
+            if (!isHidden && !isDryRun && isSelected(event)) {
                 page.add(event);
             }
+            hasExpired |= isHidden;
             token.next()[event.partition()] = event.sequence() + 1;
-            token.hashes()[event.partition()] = hashOf(event);
+            token.hashes()[event.partition()] = isHidden ? EventHash.UNKNOWN : hashOf(event);
             addHead(event.partition(), heads);
         }
         isCaughtUp = heads.isEmpty();
@@ -136,27 +141,17 @@ final class InMemoryFeedCommand {
         }
     }
 
-    /** Skips expired events, and adds the partition's next event if there is one. */
     private void addHead(int partition, Queue<InMemoryEvent> heads) {
-        InMemoryEventLog log = store.partition(partition);
-        long first = log.firstFrom(token.next()[partition]);
-        if (first > token.next()[partition]) {
-            hasExpired = true;
-            token.next()[partition] = first;
-            token.hashes()[partition] = EventHash.UNKNOWN;
-        }
-        InMemoryEvent head = log.at(first);
-        if (head != null) {
-            heads.add(head);
+        if (token.next()[partition] < store.partition(partition).end()) {
+            heads.add(view.at(partition, token.next()[partition]));
         }
     }
 
     private boolean isSelected(InMemoryEvent event) {
         String stream = event.stream();
-        return prefixes.match(stream)
-                && (names.isEmpty() || names.contains(event.name()))
+        return view.selects(event)
                 && (!Reader.FEED.omits(SystemStreamKind.ofReserved(stream))
-                        || prefixes.each().stream()
+                        || view.prefixes().each().stream()
                                 .anyMatch(prefix ->
                                         stream.startsWith(prefix) && Reader.FEED.omits(prefix)));
     }

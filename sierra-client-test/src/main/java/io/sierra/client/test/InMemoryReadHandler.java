@@ -127,7 +127,7 @@ final class InMemoryReadHandler {
         }
         List<List<InMemoryEvent>> streams = store.streams(prefix);
         Function<InMemoryEvent, String> group =
-                by.equals("names") ? InMemoryReadHandler::nameOf : InMemoryReadHandler::dayOf;
+                by.equals("names") ? InMemoryEvent::originalName : InMemoryReadHandler::dayOf;
         Map<String, Integer> groups = new TreeMap<>();
         streams.forEach(stream ->
                 stream.forEach(event -> groups.merge(group.apply(event), 1, Integer::sum)));
@@ -137,10 +137,6 @@ final class InMemoryReadHandler {
             out.simple(by).map(groups.size());
             groups.forEach((name, events) -> out.bulk(name).number(events));
         }
-    }
-
-    private static String nameOf(InMemoryEvent event) {
-        return event.formerName() == null ? event.name() : event.formerName();
     }
 
     private static String dayOf(InMemoryEvent event) {

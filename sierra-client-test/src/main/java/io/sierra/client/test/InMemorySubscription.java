@@ -29,6 +29,7 @@ final class InMemorySubscription {
     private final String id = UUID.randomUUID().toString();
     private final InMemoryEventStore store;
     private final InMemoryConnection client;
+    private final InMemoryConsumerView view;
 
     /** The subscribed stream; null for a partition subscription. */
     private final @Nullable String stream;
@@ -44,8 +45,7 @@ final class InMemorySubscription {
     private long window = SUBSCRIBED_WINDOW;
     private long heartbeatMillis = Long.MAX_VALUE;
     private boolean sendsCaughtUp;
-    private String prefix = "";
-    private List<String> names = List.of();
+
     private long acknowledged = -1;
     private boolean hasEnded;
     private long cursor;
@@ -68,6 +68,7 @@ final class InMemorySubscription {
             int... partitions) {
         this.store = store;
         this.client = client;
+        this.view = new InMemoryConsumerView(store);
         this.stream = stream;
         this.key = key;
         this.partitions = partitions;
@@ -128,11 +129,7 @@ final class InMemorySubscription {
                 sendsCaughtUp = true;
             } else if (words.skipIf("HEARTBEAT")) {
                 heartbeatMillis = words.number("number after HEARTBEAT");
-            } else if (words.skipIf("STREAMPREFIX")) {
-                prefix = words.next("text after STREAMPREFIX");
-            } else if (words.skipIf("NAMES")) {
-                names = words.eventNames();
-            } else if (!words.skipIf("WITH")) {
+            } else if (!words.skipIf("WITH") && !view.parseOption(words)) {
                 throw words.unexpected("an option of a subscription or end of input");
             }
         }
@@ -204,10 +201,15 @@ final class InMemorySubscription {
             for (InMemoryEvent event = at(i);
                     event != null && isWindowOpen() && pushes.size() < STEP_PUSHES;
                     event = at(i)) {
+                String gap = view.gapAt(event);
+                if (gap != null) {
+                    hasEnded = true;
+                    pushes.add(new ReplyBuilder().push(3).bulk("error").simple(id).bulk(gap));
+                    return new PushBatch(pushes, /* hasMoved= */ true, store.nextAppend());
+                }
                 next[i]++;
                 hasMoved = true;
-                if (event.stream().startsWith(prefix)
-                        && (names.isEmpty() || names.contains(event.name()))) {
+                if (!view.isHidden(event) && view.selects(event)) {
                     ReplyBuilder push = new ReplyBuilder().push(4).bulk("message").simple(id);
                     event.writeTo(push.number(cursor++));
                     pushes.add(push);
@@ -217,12 +219,13 @@ final class InMemorySubscription {
         return new PushBatch(pushes, hasMoved, store.nextAppend());
     }
 
-    /** Skips expired events and returns the event at the position, or null if there is none yet. */
+    /** Returns the event at the position, or null if there is none yet. */
     private @Nullable InMemoryEvent at(int index) {
-        InMemoryEventLog log =
-                stream == null || key == null
-                        ? store.partition(partitions[index])
-                        : store.log(stream, key);
+        if (stream == null || key == null) {
+            boolean isStored = next[index] < store.partition(partitions[index]).end();
+            return isStored ? view.at(partitions[index], next[index]) : null;
+        }
+        InMemoryEventLog log = store.log(stream, key);
         next[index] = log.firstFrom(next[index]);
         return log.at(next[index]);
     }

@@ -346,13 +346,12 @@ class ClientTrimTest {
     }
 
     @Test
-    void processor_skipsAndUnparksExpiredEvents_andTrimsOldCheckpoints()
-            throws InterruptedException {
+    void processor_retriesTrimmedEvents_andTrimsOldCheckpoints() throws InterruptedException {
         String positions = "$processor-mails-1";
         append(3);
         client.trim(STREAM, 1);
-        Processor<OrderFixture.Event> mails =
-                orders.processor("mails", 1).allowExpired().retry(0, Duration.ZERO);
+        Thread.sleep(1); // a trim in the millisecond of the start counts as later
+        Processor<OrderFixture.Event> mails = orders.processor("mails", 1).retry(0, Duration.ZERO);
         Queue<Long> sent = new ConcurrentLinkedQueue<>();
         EventHandler<OrderFixture.Event> send =
                 stored -> {
@@ -376,10 +375,10 @@ class ClientTrimTest {
         mails.parked().retry(STREAM);
 
         awaitVersions(positions, 32L, 33L);
-        try (var _ = mails.forEach(send)) {
+        try (var _ = mails.forEach(stored -> sent.add(stored.version()))) {
             RealCluster.await("nothing is parked", () -> mails.parked().list().isEmpty());
         }
-        assertThat(sent).containsExactly(2L, 4L);
+        assertThat(sent).containsExactly(2L, 3L, 4L);
     }
 
     @Test
@@ -403,7 +402,7 @@ class ClientTrimTest {
             assertThat(new String(order.payload(), UTF_8))
                     .startsWith("{\"stream\":\"{größe}\"")
                     .endsWith(
-                            "\"first_version\":0,\"last_version\":2,\"first_sequence\":0,\"last_sequence\":2,\"all\":true,\"latest_time\":%d,\"user\":\"default\"}"
+                            "\"first_version\":0,\"last_version\":2,\"first_sequence\":0,\"last_sequence\":2,\"all\":true,\"latest_time\":%d,\"names\":{\"OrderPlaced\":2},\"user\":\"default\",\"deliver\":true}"
                                     .formatted(latest));
         }
     }
@@ -423,7 +422,7 @@ class ClientTrimTest {
 
         assertThat(new String(List.copyOf(tombstones).get(1).event().payload(), UTF_8))
                 .endsWith(
-                        "\"all\":true,\"latest_time\":%d,\"previous\":0,\"user\":\"default\"}"
+                        "\"all\":true,\"latest_time\":%d,\"previous\":0,\"user\":\"default\",\"deliver\":true}"
                                 .formatted(latest));
     }
 

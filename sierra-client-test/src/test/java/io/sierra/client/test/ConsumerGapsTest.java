@@ -2,6 +2,7 @@ package io.sierra.client.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.sierra.client.Appended;
@@ -11,8 +12,8 @@ import io.sierra.client.EventTypes;
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Following;
 import io.sierra.client.MissedEvents;
-import io.sierra.client.MissedEventsException;
 import io.sierra.client.ParkedEvents;
+import io.sierra.client.Positions;
 import io.sierra.client.Processor;
 import io.sierra.client.RawEvent;
 import io.sierra.client.SierraClient;
@@ -23,16 +24,24 @@ import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -51,6 +60,9 @@ class ConsumerGapsTest {
     private static final OrderFixture.Event PLACED =
             new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
     private static final OrderFixture.Event PAID = new OrderFixture.Paid("cash");
+
+    private static final Pattern ADVICE =
+            Pattern.compile("allowExpired\\(Instant.parse\\(\"(.*?)\"\\)\\)");
 
     private final DataSource database = TestDatabases.openH2();
     private final List<Object> seen = new CopyOnWriteArrayList<>();
@@ -99,10 +111,37 @@ class ConsumerGapsTest {
         running.join();
     }
 
-    private static void assertStops(Subscription running, String advice) {
+    /** Returns the time that the failure advises to accept. */
+    private static Instant assertStops(Subscription running, String cause) {
         assertThatThrownBy(running::join)
                 .isInstanceOf(ExpiredEventsException.class)
-                .hasMessageContaining(advice);
+                .hasMessageContaining(cause);
+        return advisedTimeIn(running.state().reason());
+    }
+
+    private static Instant advisedTimeIn(String message) {
+        Matcher advice = ADVICE.matcher(message);
+        assertThat(advice.find()).as(message).isTrue();
+        awaitNextMillisecond();
+        return Instant.parse(advice.group(1));
+    }
+
+    /** A trim in the millisecond of a consumer's start counts as a later one. */
+    private static void awaitNextMillisecond() {
+        long now = System.currentTimeMillis();
+        while (System.currentTimeMillis() <= now) {
+            Thread.onSpinWait();
+        }
+    }
+
+    private void trimBefore(String stream, long version) {
+        client.trimBefore(stream, version);
+        awaitNextMillisecond();
+    }
+
+    private void delete(String stream) {
+        client.trimAll(stream, new CommandId(UUID.randomUUID()));
+        awaitNextMillisecond();
     }
 
     @ParameterizedTest
@@ -117,24 +156,189 @@ class ConsumerGapsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"time", "partition", "tag", "stream"})
-    void follow_stopsAtExpiredEvents_unlessAllowed(String scope) {
-        append("order-{a}", PLACED);
-        Appended last = append("order-{a}", PAID);
-        client.trimBefore("order-{a}", 1);
+    @ValueSource(strings = {"time", "partition", "tag"})
+    void follow_startsAtWhatExists_andReceivesTheEventsOfLaterTrims(String scope) {
+        append("order-{a}1", PLACED);
+        delete("order-{a}1");
         Following<OrderFixture.Event> following =
                 switch (scope) {
                     case "partition" -> orders.follow().byPartition();
                     case "tag" -> orders.follow().tag("a");
-                    case "stream" -> orders.follow().stream("order-{a}", 0);
                     default -> orders.follow();
                 };
+        AtomicReference<Positions> saved = new AtomicReference<>();
+        try (Subscription running = follow(following.onCaughtUp(saved::set))) {
+            Appended deleted = append("order-{a}2", PLACED);
+            delete("order-{a}2");
+            assertThat(running.awaitPast(deleted, TIMEOUT)).isTrue();
+            saved.set(null);
+            append("order-{a}2~", PLACED); // makes it report its positions at once
+            ProcessorTest.await(() -> saved.get() != null);
+        }
+        String checkpoint = saved.get().toCheckpoint();
+        assertThat(checkpoint).doesNotContain("@");
+        seen.remove("order-{a}2~");
 
-        assertStops(follow(following), "allowExpired()");
+        Appended last = append("order-{a}3", PLACED);
+        delete("order-{a}3");
+        runPast(follow(following.from(Positions.parse(checkpoint))), last);
+        assertThat(seen).containsExactly("order-{a}2", "order-{a}3");
+    }
+
+    @Test
+    void checkpoint_keepsTheStart_untilTheSubscriptionHasCaughtUp() {
+        append("order-1", PLACED);
+        append("order-2", PLACED);
+        append("order-3", PLACED);
+        Appended last = append("order-4", PLACED);
+        delete("order-3");
+        Subscription failing =
+                orders.follow().start(stored -> assertThat(stored.stream()).isEqualTo("order-1"));
+        assertThatThrownBy(failing::join).hasMessageContaining("order-2");
+        delete("order-2");
+
+        String checkpoint = failing.positions().toCheckpoint();
+        runPast(follow(orders.follow().from(Positions.parse(checkpoint))), last);
+        assertThat(seen).containsExactly("order-2", "order-4");
+    }
+
+    @Test
+    void streamSubscription_stopsAtTrimmedEvents_butNotAtAnEarlierDeletion() {
+        append("order-1", PLACED);
+        Appended last = append("order-1", PAID);
+        trimBefore("order-1", 1);
+        Following<OrderFixture.Event> following = orders.follow().stream("order-1", 0);
+
+        assertThatThrownBy(follow(following)::join)
+                .isInstanceOf(ExpiredEventsException.class)
+                .hasMessageContaining("Start at version 1");
+        assertThatThrownBy(() -> follow(following.allowExpired(Instant.now())))
+                .isInstanceOf(IllegalArgumentException.class);
         assertThat(seen).isEmpty();
-
         runPast(follow(following.allowExpired()), last);
-        assertThat(seen).containsExactly("order-{a}");
+
+        delete("order-1");
+        runPast(follow(following), append("order-1", PLACED));
+        assertThat(seen).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "stream", "table", "projection"})
+    void processor_keepsItsStart_acrossRestarts(String kind, @TempDir Path folder) {
+        append("order-1", PLACED);
+        delete("order-1");
+        Processor<OrderFixture.Event> mails = orders.processor("mails", 1);
+        Processor.EventHandler<OrderFixture.Event> handler = stored -> seen.add(stored.stream());
+        Supplier<Subscription> start =
+                () ->
+                        switch (kind) {
+                            case "file" -> mails.forEach(folder, handler);
+                            case "stream" -> mails.forEach(handler);
+                            case "table" -> mails.forEach(database, handler);
+                            default -> project(projection.onDeletion((_, _) -> {}));
+                        };
+        runPast(start.get(), append("order-2", PLACED));
+
+        Appended last = append("order-3", PLACED);
+        delete("order-3");
+        runPast(start.get(), last);
+        assertThat(seen).containsExactly("order-2", "order-3");
+    }
+
+    @Test
+    void checkpointsWithoutAStart_receiveTheEventsOfAllTrims() throws SQLException {
+        runPast(project(projection), append("order-1", PLACED));
+        TestDatabases.run(database, "DELETE FROM sierra_selections WHERE processor LIKE '%#since'");
+        Appended last = append("order-2", PLACED);
+        delete("order-2");
+
+        runPast(project(projection), last);
+        assertThat(seen).containsExactly("order-1", "order-2");
+    }
+
+    @Test
+    void reaction_thatDeletesItsStreamAndFails_isRetried() {
+        Processor<OrderFixture.Event> mails = orders.processor("mails", 1).retry(0, Duration.ZERO);
+        Subscription running =
+                mails.forEach(stored -> {
+                    delete(stored.stream());
+                    seen.add(stored.event());
+                    assertThat(seen).hasSizeGreaterThan(1);
+                });
+        Appended last = append("order-1", PLACED);
+        assertThat(running.awaitPast(last, TIMEOUT)).isFalse();
+
+        mails.parked().retry("order-1");
+        ProcessorTest.await(() -> mails.parked().list().isEmpty());
+        runPast(running, last);
+        assertThat(seen).containsExactly(PLACED, PLACED);
+    }
+
+    @Test
+    void deletionOfAParkedStream_followsItsRetriedEvents() {
+        AtomicBoolean isFixed = new AtomicBoolean();
+        var _ =
+                projection
+                        .onDeletion((_, deletion) -> seen.add(deletion.kind()))
+                        .intoSql(
+                                database,
+                                (_, events) -> {
+                                    assertThat(isFixed).isTrue();
+                                    events.forEach(stored -> seen.add(stored.event()));
+                                });
+        append("order-1", PLACED);
+        delete("order-1");
+        ParkedEvents parked = projection.parked(database);
+        ProcessorTest.await(() -> parked.list().size() == 2);
+
+        isFixed.set(true);
+        parked.retry("order-1");
+        ProcessorTest.await(() -> parked.list().isEmpty());
+        assertThat(seen).containsExactly(PLACED, Deletion.Kind.TRIMMED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void acceptedTime_coversEarlierGaps_butNoLaterErasure(boolean isByPartition) {
+        Processor<OrderFixture.Event> strict =
+                (isByPartition ? projection.byPartition() : projection)
+                        .streamsWithPrefixes("order-", "cart-");
+        append("other-{a}", PLACED);
+        delete("other-{a}");
+        append("order-{a}1", PLACED);
+        delete("order-{a}1");
+        Processor<OrderFixture.Event> accepting =
+                strict.allowExpired(assertStops(project(strict), "'order-{a}1' have expired"));
+        runPast(project(accepting), append("order-{a}2", PLACED));
+
+        append("order-{a}3", PLACED);
+        client.erase("order-{a}3", CommandId.of("erase"));
+        Instant later = assertStops(project(accepting), "'order-{a}3', was erased");
+        runPast(project(strict.allowExpired(later)), append("order-{a}4", PLACED));
+        assertThat(seen).containsExactly("order-{a}2", "order-{a}4");
+    }
+
+    @Test
+    void rebuild_withOnDeletion_startsAgainAtWhatExists() {
+        Processor<OrderFixture.Event> deleting = projection.onDeletion((_, _) -> {});
+        runPast(project(deleting), append("order-1", PLACED));
+        append("order-2", PLACED);
+        delete("order-1");
+
+        deleting.rebuild(database, _ -> seen.clear());
+        delete("order-2");
+        runPast(project(deleting), append("order-3", PLACED));
+        assertThat(seen).containsExactlyInAnyOrder("order-2", "order-3");
+
+        trimBefore("order-3", 1);
+        Throwable failure =
+                catchThrowable(() -> deleting.rebuild(database, _ -> fail("must not clear")));
+        assertThat(failure)
+                .isInstanceOf(ExpiredEventsException.class)
+                .hasMessageContaining("'order-3'");
+        deleting.allowExpired(advisedTimeIn(failure.toString()))
+                .rebuild(database, _ -> seen.clear());
+        assertThat(seen).isEmpty();
     }
 
     @Test
@@ -164,7 +368,7 @@ class ConsumerGapsTest {
                         .findFirst()
                         .orElseThrow();
         append(neighbor, PLACED);
-        client.trimBefore(neighbor, 1);
+        trimBefore(neighbor, 1);
         Appended last = append("order-{a}", PLACED);
 
         runPast(follow(orders.follow().streamsWithPrefix("order-")), last);
@@ -178,8 +382,8 @@ class ConsumerGapsTest {
             appendRaw("order-{a}~", "Snapshot");
             appendRaw("request:{a}", "RequestCompleted");
         }
-        client.trimBefore("order-{a}~", 1);
-        client.trimBefore("request:{a}", 1);
+        trimBefore("order-{a}~", 1);
+        trimBefore("request:{a}", 1);
         Appended last = append("order-{a}", PLACED);
 
         runPast(follow(orders.follow()), last);
@@ -214,12 +418,13 @@ class ConsumerGapsTest {
     }
 
     @Test
-    void erasedEvent_ofATypeThatIsSelectedLate_isMissed() {
+    void erasedEvent_ofATypeThatIsSelectedLate_isAGap() {
         append("order-{a}1", PLACED);
         client.erase("order-{a}1", CommandId.of("erase"));
         runPast(project(projection.only(OrderFixture.Paid.class)), append("order-{a}2", PAID));
 
-        assertThatThrownBy(project(projection)::join).isInstanceOf(MissedEventsException.class);
+        Instant time = assertStops(project(projection), "selects more events");
+        runPast(project(projection.allowExpired(time)), append("order-{a}2", PLACED));
     }
 
     @Test
@@ -227,7 +432,7 @@ class ConsumerGapsTest {
         Processor<OrderFixture.Event> earlier = projection.only(OrderFixture.Paid.class);
         append("order-1", PLACED);
         runPast(project(earlier), append("order-1", PAID));
-        client.trimBefore("order-1", 1);
+        trimBefore("order-1", 1);
 
         assertStops(project(projection), "selects more events");
 
@@ -249,7 +454,7 @@ class ConsumerGapsTest {
         append("cart-{a}", PLACED);
         client.erase("order-{a}1", CommandId.of("erase"));
         client.erase("cart-{a}", CommandId.of("erase"));
-        client.trimBefore("order-{a}2", 1);
+        trimBefore("order-{a}2", 1);
 
         runPast(project(selected), append("order-{a}3", PLACED));
 
@@ -281,13 +486,11 @@ class ConsumerGapsTest {
     }
 
     @Test
-    void erasedEvent_underThePrefixOfReceipts_isNotOmitted() {
+    void onDeletion_receivesErasuresUnderThePrefixOfReceipts() {
         append("request:{a}", PLACED);
         client.erase("request:{a}", CommandId.of("erase"));
         Appended last = append("order-{a}", PLACED);
 
-        assertThatThrownBy(() -> projection.rebuild(database, _ -> fail("must not clear")))
-                .isInstanceOf(ExpiredEventsException.class);
         runPast(project(projection.onDeletion((_, deletion) -> seen.add(deletion.stream()))), last);
 
         assertThat(seen).containsExactly("request:{a}", "order-{a}");
@@ -320,7 +523,7 @@ class ConsumerGapsTest {
     void rebuild_findsGaps_beforeItClearsAnything() {
         append("cart-1", PLACED);
         append("order-1", PLACED);
-        client.trimBefore("cart-1", 1);
+        trimBefore("cart-1", 1);
         client.erase("order-1", CommandId.of("erase"));
         Processor<OrderFixture.Event> selected = projection.streamsWithPrefix("order-");
 
@@ -329,10 +532,10 @@ class ConsumerGapsTest {
                                 .streamsWithPrefix("cart-")
                                 .rebuild(database, _ -> fail("must not clear")))
                 .isInstanceOf(ExpiredEventsException.class)
-                .hasMessageContaining("stream cart-1");
+                .hasMessageContaining("stream 'cart-1'");
         assertThatThrownBy(() -> selected.rebuild(database, _ -> fail("must not clear")))
                 .isInstanceOf(ExpiredEventsException.class)
-                .hasMessageContaining("stream order-1");
+                .hasMessageContaining("stream 'order-1'");
 
         selected.onDeletion((_, _) -> {}).rebuild(database, _ -> seen.add("cleared"));
         projection.allowExpired().rebuild(database, _ -> seen.add("cleared"));

@@ -1,11 +1,9 @@
 package io.sierra.client.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.Appended;
 import io.sierra.client.Execution;
-import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Recorded;
 import io.sierra.client.RequestKey;
 import io.sierra.client.SierraClient;
@@ -24,6 +22,7 @@ import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -172,19 +171,18 @@ class FeedWorkersTest {
     }
 
     @Test
-    void expiredEvent_stopsTheWorkers_unlessAllowed() throws Exception {
-        pay("order-1{a}", "before");
-        pay("order-2{a}", "missed");
-        client.command("ETRIM", "order-2{a}", "ALL").join();
-        Appended last = pay("order-3{a}", "after");
+    void workers_startAtWhatExists_andReceiveTheEventsOfLaterTrims() throws Exception {
+        pay("order-1{a}", "deleted earlier");
+        client.command("ETRIM", "order-1{a}", "ALL").join();
+        Appended first = pay("order-2{a}", "before");
+        finish(workers.forEach(this::receive), first);
 
-        assertThatThrownBy(workers.forEach(this::receive)::join)
-                .isInstanceOf(ExpiredEventsException.class)
-                .hasMessageContainingAll("'order-2{a}'", "allowExpired()");
-        RealCluster.awaitValue("the members", () -> info().number("members"), 0L);
-        finish(workers.allowExpired().forEach(this::receive), last);
+        pay("order-3{a}", "deleted later");
+        client.command("ETRIM", "order-3{a}", "ALL", "FORCE").join();
+        Appended last = pay("order-4{a}", "after");
+        finish(workers.allowExpired(Instant.now()).forEach(this::receive), last);
 
-        assertThat(received).containsExactly("before", "after");
+        assertThat(received).containsExactly("before", "deleted later", "after");
     }
 
     @Test

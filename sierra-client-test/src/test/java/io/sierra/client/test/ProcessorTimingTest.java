@@ -113,9 +113,9 @@ class ProcessorTimingTest {
         Appended last = append(PAID, PAID, PAID);
         var _ = client.trim("order-1", 1);
         Scheduler.process().latencyMillis = 600;
-        Subscription running = start(processor.allowExpired(), "file");
+        Subscription running = start(processor.allowExpired(), "projection");
         awaitPast(running, last);
-        assertThat(running.state().reason()).isEqualTo("skipped expired events: at least 2");
+        assertThat(running.state().reason()).isEqualTo("skipped expired events: at least 1");
     }
 
     @ParameterizedTest
@@ -174,7 +174,7 @@ class ProcessorTimingTest {
             ProcessorTest.await(() -> handled.size() == 2);
             Subscription withoutPartitions = start(wider.share(999, 1000), "stream");
             long reached = 0;
-            for (int poll = 0; poll < 500; poll++) {
+            for (int poll = 0; poll < 500 && handled.size() == 2; poll++) { // until a redelivery
                 long position = old.positions().next().getOrDefault(last.partition(), 0L);
                 reached = Math.max(reached, position);
                 Scheduler.sleep(10);

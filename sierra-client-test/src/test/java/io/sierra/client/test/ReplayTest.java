@@ -28,6 +28,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -223,7 +224,7 @@ class ReplayTest {
         assertThat(strict.awaitPast(last, TIMEOUT)).isFalse();
         assertThatThrownBy(strict::join)
                 .isInstanceOf(ExpiredEventsException.class)
-                .hasMessageContaining("stream order-1");
+                .hasMessageContaining("stream 'order-1'");
         assertThat(rows()).isZero();
 
         Subscription lenient = selected.allowExpired().intoSql(database, ReplayTest::insert);
@@ -232,11 +233,10 @@ class ReplayTest {
         assertThat(lenient.state())
                 .isEqualTo(
                         new Subscription.State(
-                                Subscription.Status.RUNNING,
-                                "skipped expired events: at least 10"));
+                                Subscription.Status.RUNNING, "skipped expired events: at least 1"));
         MeterRegistry registry = new SimpleMeterRegistry();
         new ProcessorMetrics(lenient).bindTo(registry);
-        assertThat(registry.get("sierra.processor.expired").gauge().value()).isEqualTo(10);
+        assertThat(registry.get("sierra.processor.expired").gauge().value()).isOne();
         stop(lenient);
 
         client.trimBefore("order-1", 13); // already handled
@@ -245,7 +245,7 @@ class ReplayTest {
     }
 
     @Test
-    void expiredParkedEvents_stayParked_orAreCounted() throws SQLException {
+    void erasedParkedEvent_staysParked_untilItsGapIsAccepted() throws SQLException {
         append("order-1", PLACED);
         Appended last = append("order-1", PAID);
         Subscription strict =
@@ -256,20 +256,21 @@ class ReplayTest {
                         });
         ParkedEvents parked = processor.parked(database);
         ProcessorTest.await(() -> parked.list().size() == 2);
-        client.trimBefore("order-1", 1);
+        client.erase("order-1", 0, 0, CommandId.of("erase"));
 
         parked.retry("order-1");
         assertThat(strict.awaitPast(last, TIMEOUT)).isFalse();
         stop(strict);
         assertThat(parked.list()).hasSize(2);
-        assertThat(parked.list().get(0).reason()).contains("ExpiredEventsException");
+        String reason = String.valueOf(parked.list().get(0).reason());
+        assertThat(reason).contains("ExpiredEventsException");
 
         parked.retry("order-1");
-        Subscription lenient = processor.allowExpired().intoSql(database, ReplayTest::insert);
-        awaitPast(lenient, List.of(last));
+        Instant advised = Instant.parse(reason.split("\"", -1)[1]);
+        awaitPast(
+                processor.allowExpired(advised).intoSql(database, ReplayTest::insert),
+                List.of(last));
         assertThat(rows()).isOne();
-        ProcessorTest.await(
-                () -> lenient.state().reason().equals("skipped expired events: at least 1"));
     }
 
     @Test

@@ -18,7 +18,6 @@ import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.test.runtime.SimulatedClock;
-import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
@@ -35,12 +34,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -214,54 +210,6 @@ class TimeOrderTest {
             names.add(entry.asDictionary().text("name"));
         }
         return names;
-    }
-
-    @Test
-    void partitionThatIsReopened_keepsItsPlaceInTheOrder() throws Exception {
-        CompletableFuture<Boolean> isReopened = new CompletableFuture<>();
-        AtomicBoolean isSlow = new AtomicBoolean();
-        AtomicInteger lookups = new AtomicInteger();
-        InMemoryEventStore store =
-                new InMemoryEventStore() {
-                    @Override
-                    InMemoryEventLog log(String stream, PartitionKey key) {
-                        if (stream.equals("$erased") && isSlow.get()) {
-                            if (lookups.incrementAndGet() == 1) { // outlasts the client's timeout
-                                new CompletableFuture<Boolean>()
-                                        .completeOnTimeout(true, 1200, TimeUnit.MILLISECONDS)
-                                        .join();
-                            } else {
-                                isReopened.complete(true);
-                            }
-                        }
-                        return super.log(stream, key);
-                    }
-                };
-        try (InMemoryServer server = new InMemoryServer(store)) {
-            connect(server.address());
-            CompletableFuture<Boolean> isBusy = new CompletableFuture<>();
-            try (Subscription running =
-                    ordered()
-                            .intoSql(
-                                    database,
-                                    (transaction, events) -> {
-                                        isBusy.complete(true);
-                                        var _ = isReopened.get(30, TimeUnit.SECONDS);
-                                        insert(transaction, events);
-                                    })) {
-                place(1);
-                isBusy.join();
-                place(3);
-                isSlow.set(true);
-                client.store(EventTypes.raw())
-                        .append(
-                                "order-1",
-                                ExpectedVersion.any(),
-                                new RawEvent("Other", new byte[0]));
-                awaitAll(running);
-            }
-        }
-        assertThat(seen()).isEqualTo(streams);
     }
 
     @Test

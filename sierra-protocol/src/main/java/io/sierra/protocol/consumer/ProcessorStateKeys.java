@@ -30,5 +30,8 @@ public final class ProcessorStateKeys {
     /** The name of the note with the comma-separated start positions. */
     public static final String START = "start";
 
+    /** The name of the note with the server's time at the first start, in milliseconds. */
+    public static final String SINCE = "since";
+
     private ProcessorStateKeys() {}
 }

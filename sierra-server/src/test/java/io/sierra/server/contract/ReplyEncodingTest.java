@@ -24,11 +24,18 @@ class ReplyEncodingTest extends AbstractServerTest<RealServer> {
                 "|$6|server|$8|sierradb|$7|version|$5|0.3.1|$5|proto|:P|$2|id|"
                         + id.trim()
                         + "|$4|mode|$10|standalone|$4|role|$6|master|$7|modules|*0|$7|peer_id"
-                        + "|$9|test-peer|$14|num_partitions|:32|";
+                        + "|$9|test-peer|$14|num_partitions|:32|$4|time|:T|";
 
-        assertThat(client.call("HELLO", "3")).isEqualTo(lines("%9" + facts.replace(":P", ":3")));
-        assertThat(client.call("HELLO")).isEqualTo(lines("%9" + facts.replace(":P", ":3")));
-        assertThat(client.call("HELLO", "2")).isEqualTo(lines("*18" + facts.replace(":P", ":2")));
+        assertThat(withoutTime(client.call("HELLO", "3")))
+                .isEqualTo(lines("%10" + facts.replace(":P", ":3")));
+        assertThat(withoutTime(client.call("HELLO")))
+                .isEqualTo(lines("%10" + facts.replace(":P", ":3")));
+        assertThat(withoutTime(client.call("HELLO", "2")))
+                .isEqualTo(lines("*20" + facts.replace(":P", ":2")));
+    }
+
+    private static String withoutTime(String hello) {
+        return hello.replaceFirst(":\\d{13}\r\n", ":T\r\n");
     }
 
     @Test

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
-import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.JacksonCodec;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
@@ -209,22 +208,15 @@ class SystemStreamKindTest {
     }
 
     @Test
-    void strictProcessor_stopsAtATrimOfAnOrdinaryDeadlineStream(@TempDir Path directory)
-            throws Exception {
+    void trimOfAnOrdinaryDeadlineStream_isAGap(@TempDir Path directory) throws Exception {
         try (RealServer own = startServer(directory);
-                RespClient admin = own.connect();
-                SierraClient java = javaClientOf(own)) {
+                RespClient admin = own.connect()) {
             admin.call("EAPPEND", "$deadline-report", "Last", "{}");
             admin.call("EAPPEND", "$deadline-report", "Last", "{}");
             assertThat(admin.call("ETRIM", "$deadline-report", "KEEP", "1")).doesNotStartWith("-");
-            var events =
-                    java.store(EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper())));
 
-            try (var strict = events.processor("strict", 1).forEach(_ -> {})) {
-                assertThatThrownBy(strict::join)
-                        .isInstanceOf(ExpiredEventsException.class)
-                        .hasMessageContaining("stream $deadline-report");
-            }
+            assertThat(admin.call("EFEED", "COMPLETE"))
+                    .startsWith("-EXPIRED events of stream '$deadline-report'");
         }
     }
 

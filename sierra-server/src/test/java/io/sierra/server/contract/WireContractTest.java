@@ -299,10 +299,14 @@ class WireContractTest extends AbstractServerTest<RealServer> {
                             "role",
                             "modules",
                             "peer_id",
-                            "num_partitions");
+                            "num_partitions",
+                            "time");
             assertThat(hello.elements().getFirst().type()).isEqualTo('$');
             assertThat(hello.get("proto").text()).isEqualTo(version);
-            assertThat(call("HELLO")).isEqualTo(hello);
+            assertThat(call("HELLO").elements().subList(0, 19))
+                    .as("all but the time")
+                    .isEqualTo(hello.elements().subList(0, 19));
+            assertThat(hello.get("time").number()).isPositive();
             assertThat(call("CLIENT", "GETNAME").string()).isEqualTo("me");
         }
         assertThat(error("HELLO", "4")).isEqualTo("NOPROTO unsupported protocol version");

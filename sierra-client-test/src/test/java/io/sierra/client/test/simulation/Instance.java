@@ -133,8 +133,7 @@ final class Instance {
                                         () -> {
                                             trace("rebuilds");
                                             commitNanos[0] = Scheduler.nowNanos();
-                                            environment.model.onRewound(
-                                                    _ -> true, /* mustRepeat= */ true);
+                                            environment.model.onRebuilt();
                                         });
                             });
         } catch (IllegalStateException | ExpiredEventsException e) {

@@ -14,6 +14,7 @@ final class Model {
     final List<TrackedEvent> events = new ArrayList<>();
     private final Setup setup;
     private boolean isNewReleaseRegistered;
+    private boolean hasStarted;
 
     Model(Setup setup) {
         this.setup = setup;
@@ -42,6 +43,7 @@ final class Model {
 
     /** Records that a reaction has returned, or that a projection has committed. */
     void onHandled(TrackedEvent event, Instance instance) {
+        hasStarted = true;
         isNewReleaseRegistered |= instance.release == Release.NEW;
         check(instance.release.selects(event), () -> "handled although not selected: " + event);
         check(!(event.isHandled && setup.isProjection()), () -> "applied twice: " + event);
@@ -56,7 +58,7 @@ final class Model {
             check(
                     !earlier.stream.equals(event.stream)
                             || earlier.isHandled
-                            || earlier.isTrimmed
+                            || earlier.mayBeHidden
                             || earlier.mayBeMissed
                             || mayBeUnaware,
                     () -> "out of order: " + event + " before " + earlier);
@@ -64,15 +66,24 @@ final class Model {
         event.isHandled = true;
     }
 
-    /** Records which events a log message reports. One message can cover a whole partition. */
+    /** Records which events a log message reports. One message covers all gaps until then. */
     void onLogged(String message) {
-        for (TrackedEvent named : events) {
-            if (message.contains("is skipping expired events of stream " + named.stream)) {
-                events.forEach(event ->
-                        event.isReported |= event.isTrimmed && event.partition == named.partition);
-            }
-            named.isReported |= named.mayBeMissed && message.endsWith("ignoring these events");
+        for (TrackedEvent event : events) {
+            event.isReported |= event.mayBeHidden && message.contains("is skipping expired events");
+            event.isReported |= event.mayBeMissed && message.endsWith("ignoring these events");
         }
+    }
+
+    /** Records a trim. The processor has certainly started once it has handled an event. */
+    void onTrimmed(TrackedEvent event) {
+        event.isTrimmed = true;
+        event.mayBeHidden |= !hasStarted;
+    }
+
+    /** Records a rebuild, whose start may follow all trims so far. */
+    void onRebuilt() {
+        events.forEach(event -> event.mayBeHidden |= event.isTrimmed);
+        onRewound(_ -> true, /* mustRepeat= */ true);
     }
 
     /** Records a rewind or rebuild, after which the events may or must be delivered again. */
@@ -95,6 +106,7 @@ final class Model {
                 .filter(event -> !event.isHandled && !event.isReported && !event.isIn(parked))
                 .filter(event ->
                         !(event.mayBeMissed && event.isTrimmed)) // gone before it was selected
+                .filter(event -> setup.isProjection() || !event.mayBeHidden)
                 .findFirst();
     }
 }

@@ -84,9 +84,10 @@ record Operator(Environment environment, Deployment deployment) {
 
     private void trimThrough(TrackedEvent last) {
         environment.trace("trimming through " + last);
-        environment.model.events.forEach(event ->
-                event.isTrimmed |=
-                        event.stream.equals(last.stream) && event.sequence() <= last.sequence());
+        environment.model.events.stream()
+                .filter(event ->
+                        event.stream.equals(last.stream) && event.sequence() <= last.sequence())
+                .forEach(environment.model::onTrimmed);
         var _ =
                 environment.client.trimBefore(
                         last.stream, Objects.requireNonNull(last.appended).lastVersion() + 1);

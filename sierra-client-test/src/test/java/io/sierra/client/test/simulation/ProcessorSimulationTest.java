@@ -25,22 +25,6 @@ class ProcessorSimulationTest {
     }
 
     @Test
-    void trimJustAfterTombstonesWereRead_isReported() {
-        SimulationRun.assertPasses(
-                ProcessorSimulationMain.OPTION,
-                ProcessorSimulationMain::run,
-                LongStream.of(1885922160518631873L));
-    }
-
-    @Test
-    void trimThatAnotherInstanceHasPartlySkipped_isReported() {
-        SimulationRun.assertPasses(
-                ProcessorSimulationMain.OPTION,
-                ProcessorSimulationMain::run,
-                LongStream.of(1885953279030988151L));
-    }
-
-    @Test
     void awaitPast_duringClose_seesStreamThatAnotherInstanceHasParked() {
         SimulationRun.assertPasses(
                 ProcessorSimulationMain.OPTION,

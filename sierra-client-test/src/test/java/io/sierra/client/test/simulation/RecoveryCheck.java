@@ -123,7 +123,12 @@ record RecoveryCheck(Environment environment, Deployment deployment, Operator op
         Stream<TrackedEvent> named =
                 environment.model.events.stream().filter(event -> reason.contains(event.stream));
         if (reason.startsWith(ExpiredEventsException.class.getName())) {
-            return instance.setup.failsOnExpired() && named.anyMatch(event -> event.isTrimmed);
+            return instance.setup.failsOnExpired()
+                    && instance.setup.isProjection()
+                    && named.anyMatch(event ->
+                            event.mayBeHidden
+                                    || (event.isTrimmed
+                                            && instance.setup.has(Setup.Disruption.OLD_RELEASE)));
         }
         if (reason.startsWith(MissedEventsException.class.getName())) {
             return instance.setup.missed() == MissedEvents.FAIL

@@ -21,6 +21,9 @@ final class TrackedEvent {
 
     boolean isTrimmed;
 
+    /** True if the trim may have preceded the processor's start or a rebuild, and then hides it. */
+    boolean mayBeHidden;
+
     /** True if an instance has reported the event as expired or missed. */
     boolean isReported;
 

@@ -63,6 +63,7 @@ public record NodeConnector(
      *
      * @param index the node's index, or -1 if not reported
      * @param clusterId empty unless the node is an active member of a cluster
+     * @param timeMillis see {@link #timeOf}
      */
     public record OpenedConnection(
             RespConnection connection,
@@ -70,7 +71,8 @@ public record NodeConnector(
             int partitions,
             int index,
             String clusterId,
-            ReadMode readMode) {}
+            ReadMode readMode,
+            long timeMillis) {}
 
     /** Thrown if the handshake fails permanently, as for a wrong password or a too old node. */
     public static final class LoginRejectedException extends IOException {
@@ -178,7 +180,8 @@ public record NodeConnector(
             members.admit(node, ReportedClusterIdentity.of(index, clusterId), socket);
             ReadMode readMode = readModes.select(connection, hello.asDictionary());
             socket.setSoTimeout(0);
-            return new OpenedConnection(connection, socket, partitions, index, clusterId, readMode);
+            return new OpenedConnection(
+                    connection, socket, partitions, index, clusterId, readMode, timeOf(hello));
         } catch (SSLPeerUnverifiedException e) {
             socket.close();
             throw new LoginRejectedException("TLS handshake failed: " + e.getMessage());
@@ -220,6 +223,13 @@ public record NodeConnector(
         return hello.asDictionary().entries().get("node") instanceof RespValue.Int number
                 ? Math.toIntExact(number.value())
                 : -1;
+    }
+
+    /** Returns the node's time in a reply to {@code HELLO}, or 0 before release 0.12.0. */
+    public static long timeOf(RespValue hello) throws IOException {
+        return hello.asDictionary().entries().get("time") instanceof RespValue.Int millis
+                ? millis.value()
+                : 0;
     }
 
     private static String textOf(RespValue hello, String field) throws IOException {

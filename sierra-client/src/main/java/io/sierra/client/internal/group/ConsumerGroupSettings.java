@@ -1,5 +1,6 @@
 package io.sierra.client.internal.group;
 
+import io.sierra.client.internal.subscription.GapPolicy;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.consumer.StreamPrefixes;
@@ -21,7 +22,7 @@ public final class ConsumerGroupSettings {
     public List<String> names;
 
     public long filterVersion;
-    public boolean allowsExpired;
+    public GapPolicy gaps = new GapPolicy(GapPolicy.Needs.EVENTS, /* allowedUntil= */ null);
     public boolean isFromLatest;
     public int parallel = 1;
     public int maxDeliveries = 5;
@@ -50,7 +51,7 @@ public final class ConsumerGroupSettings {
         copy.claimMillis = claimMillis;
         copy.prefixes = prefixes;
         copy.filterVersion = filterVersion;
-        copy.allowsExpired = allowsExpired;
+        copy.gaps = gaps;
         copy.hasMaxDeliveries = hasMaxDeliveries;
         copy.hasRetryAfter = hasRetryAfter;
         return copy;

@@ -1,12 +1,12 @@
 package io.sierra.client.internal.group;
 
-import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.RefusedException;
 import io.sierra.client.SierraException;
 import io.sierra.client.internal.DaemonThreads;
 import io.sierra.client.internal.Published;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.GapPolicy;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.StoredEvent;
@@ -81,9 +81,7 @@ final class FeedMember extends GroupMember {
     void work(RespConnection server) throws IOException {
         List<Object> options =
                 new ArrayList<>(List.of("COUNT", PAGE_EVENTS, "BLOCK", BLOCK_MILLIS));
-        if (!settings.allowsExpired) {
-            options.add("COMPLETE");
-        }
+        options.addAll(settings.gaps.options());
         while (!isClosed()) {
             group.configure();
             isMember = true;
@@ -122,13 +120,10 @@ final class FeedMember extends GroupMember {
         if (newer.find() && Long.parseLong(newer.group(1)) > settings.filterVersion) {
             isMember = false; // even a poll with LEAVE could roll the filter back
             awaitRollback();
-        } else if (error.startsWith("EXPIRED ")) {
-            String events = error.replaceAll("^EXPIRED |; to skip them.*", "");
-            pool.onFailure()
-                    .accept(
-                            new ExpiredEventsException(
-                                    "%s has stopped, because %s. Exclude these streams with streamsWithPrefix, or call allowExpired()"
-                                            .formatted(settings, events)));
+        } else if (GapPolicy.isGap(error)) {
+            pool.onFailure().accept(settings.gaps.failure(settings.toString(), error));
+        } else if (settings.gaps.allowsSome() && error.startsWith("INVALIDARG unexpected")) {
+            pool.onFailure().accept(GapPolicy.cannotCheck(settings.toString(), error));
         } else if (RetryingCommandSender.isPermanent(error)) {
             pool.onFailure().accept(new RefusedException(error));
         } else {

@@ -22,7 +22,7 @@ final class TrimDetector {
     /** Returns the failure if the group's next event is trimmed, or null. */
     @Nullable ExpiredEventsException findBeforeNextEvent(ConsumerConnection server)
             throws IOException {
-        RespValue.Dictionary stream = settings.allowsExpired ? null : server.streamInfo();
+        RespValue.Dictionary stream = settings.gaps.allowsAll() ? null : server.streamInfo();
         if (stream == null || firstVersionOf(stream) <= deliveredEnd) {
             return null;
         }
@@ -39,7 +39,7 @@ final class TrimDetector {
     /** Returns the failure if a delivered event was trimmed before it was read, or null. */
     @Nullable ExpiredEventsException findAt(PendingEntry entry, ConsumerConnection server)
             throws IOException {
-        RespValue.Dictionary stream = settings.allowsExpired ? null : server.streamInfo();
+        RespValue.Dictionary stream = settings.gaps.allowsAll() ? null : server.streamInfo();
         return stream == null
                 ? null
                 : gap(PendingEntry.versionOf(entry.id()), firstVersionOf(stream));

@@ -10,17 +10,38 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable, sorted map from partition to consumer position that also carries the event hash
  * with which each position detects a restored store. It lets the record {@code Positions} hold
- * these hashes without another component.
+ * these hashes, and the consumer's start, without another component.
  */
 public final class AnchoredPositions extends AbstractMap<Integer, Long> {
+    /** The start of a consumer that has yet to ask the server for the time. */
+    public static final long NOT_STARTED = -1;
+
     private final Map<Integer, AnchoredCheckpoint> checkpoints;
     private final Map<Integer, Long> positions;
+    private final long startMillis;
 
     public AnchoredPositions(Map<Integer, AnchoredCheckpoint> checkpoints) {
+        this(checkpoints, impliedStartOf(checkpoints));
+    }
+
+    public AnchoredPositions(Map<Integer, AnchoredCheckpoint> checkpoints, long startMillis) {
+        this.startMillis = startMillis;
         Map<Integer, Long> sorted = new TreeMap<>();
         checkpoints.forEach((partition, at) -> sorted.put(partition, at.position()));
         this.checkpoints = Collections.unmodifiableMap(new TreeMap<>(checkpoints));
         this.positions = Collections.unmodifiableMap(sorted);
+    }
+
+    /** Without positions, a consumer starts now. Otherwise, all trims count as later ones. */
+    public static long impliedStartOf(Map<Integer, ?> positions) {
+        return positions.isEmpty() ? NOT_STARTED : 0;
+    }
+
+    /** Returns the consumer's start for any map of positions. Earlier trims hide their events. */
+    public static long startOf(Map<Integer, Long> positions) {
+        return positions instanceof AnchoredPositions anchored
+                ? anchored.startMillis
+                : impliedStartOf(positions);
     }
 
     /** Returns the checkpoints of any map of positions, sorted by partition. */

@@ -31,6 +31,12 @@ public final class DeadLetterFactory {
                 event.stream(), event.partition(), event.sequence(), event.id(), line(reason));
     }
 
+    /** Returns the entry of an event that waits for the parked events of a stream. */
+    static Entry behind(String stream, StoredEvent event) {
+        return new Entry(
+                stream, event.partition(), event.sequence(), event.id(), BLOCKED_BY_EARLIER);
+    }
+
     static Entry withReason(Entry entry, @Nullable String reason) {
         return new Entry(
                 entry.stream(),

@@ -3,7 +3,6 @@ package io.sierra.client.internal.projection;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.Deletion;
-import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.resp.StoredEvent;
@@ -11,13 +10,14 @@ import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.id.SystemStreamKind;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** What a processor does about erased events, and about the tombstones that record deletions. */
 public enum DeletionPolicy {
     /** Passes erased events, and ignores tombstones. */
     IGNORE(),
-    /** Stops at an erased event that the processor would have handled. */
+    /** Selects erased events, so that the server reports those that the processor needs. */
     FAIL(StoredEvent.ERASED_NAME),
     /** Passes erased events, and handles the tombstones of the selected streams. */
     HANDLE(DeletionPolicy.ERASURE, DeletionPolicy.TRIM);
@@ -48,19 +48,6 @@ public enum DeletionPolicy {
                 : prefixes;
     }
 
-    /** Returns true for an erased event that the processor must not pass. */
-    boolean stopsAt(StoredEvent event, ProcessorSelection selection) {
-        return this == FAIL && selection.selectedBeforeErasure(event);
-    }
-
-    /** Returns the failure of a processor that {@linkplain #stopsAt stops at} this event. */
-    static ExpiredEventsException failureAt(StoredEvent event, String processor) {
-        return new ExpiredEventsException(
-                "%s needs event %d of stream %s (%s), which is erased. To continue without erased events, add onDeletion(...) to the processor, and delete your copies there. In Spring, add an @OnDeletion method"
-                        .formatted(
-                                processor, event.version(), event.stream(), event.originalName()));
-    }
-
     /** Returns true for a tombstone that the application's deletion handler receives. */
     boolean handles(StoredEvent event, ProcessorSelection selection) {
         if (this != HANDLE
@@ -72,6 +59,13 @@ public enum DeletionPolicy {
         return selection.prefixes().match(stream)
                 && SystemEventClassifier.isApplicationStream(stream)
                 && SystemStreamKind.of(stream) != SystemStreamKind.DEADLINE;
+    }
+
+    /** Returns the trimmed stream, if the event is a trim's tombstone and deletions are handled. */
+    Optional<String> trimmedStreamOf(StoredEvent event) {
+        return this == HANDLE && event.stream().equals(TOMBSTONES) && event.name().equals(TRIM)
+                ? Optional.of(deletionOf(event).stream())
+                : Optional.empty();
     }
 
     /** Decodes the tombstone of an erasure or a trim. */

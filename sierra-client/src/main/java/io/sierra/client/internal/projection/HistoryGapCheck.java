@@ -1,56 +1,56 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ExpiredEventsException;
-import io.sierra.client.UnavailableException;
+import io.sierra.client.RefusedException;
+import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingCommandSender;
-import io.sierra.client.internal.request.EventLookup;
-import io.sierra.client.resp.StoredEvent;
+import io.sierra.client.internal.subscription.GapPolicy;
+import io.sierra.client.internal.subscription.SubscriptionFilter;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
-/** Finds out, before a rebuild empties a read model, whether the replay would stop at a gap. */
+/** Asks the server, before a rebuild empties a read model, whether the replay would meet a gap. */
 public record HistoryGapCheck(
         RetryingCommandSender dispatcher,
         String processor,
-        ProcessorSelection selection,
-        DeletionPolicy deletions) {
+        DeletionPolicy deletions,
+        GapPolicy gaps) {
     /**
      * Checks all partitions from their first event.
      *
      * @throws ExpiredEventsException if the projection needs an expired or erased event
      */
-    public void run() {
-        EventLookup lookup = new EventLookup(dispatcher);
-        var unused = dispatcher.await(dispatcher.ping());
-        for (int partition = 0; partition < dispatcher.partitions(); partition++) {
-            long end = lookup.end(partition);
-            requireNoneExpired(lookup, partition, end);
-            if (deletions == DeletionPolicy.FAIL) {
-                var unusedEnd =
-                        lookup.scan(
-                                partition, 0, end, List.of(StoredEvent.ERASED_NAME), this::pass);
+    void run(SelectionRegistry selections, long startMillis) throws IOException {
+        List<Object> options = gaps.optionsSince(startMillis);
+        options.addAll(
+                SubscriptionFilter.optionsOf(
+                        deletions.widen(selections.prefixes()),
+                        deletions.widen(selections.names())));
+        String token = "";
+        boolean isDone = gaps.allowsAll();
+        while (!isDone) {
+            RespValue.Dictionary page = poll(token, options);
+            token = page.text("token");
+            isDone = page.get("caught_up").equals(new RespValue.Bool(true));
+        }
+    }
+
+    private RespValue.Dictionary poll(String token, List<Object> options) throws IOException {
+        List<Object> words = new ArrayList<>(List.of("EFEED", "AFTER", token, "DRYRUN"));
+        words.addAll(options);
+        try {
+            return dispatcher
+                    .call(RemoteCall.waiting(words, RemoteCall.READ, RespReader::read))
+                    .asDictionary();
+        } catch (RefusedException e) {
+            String error = String.valueOf(e.getMessage());
+            if (e.code().equals("INVALIDARG")) {
+                throw GapPolicy.cannotCheck(processor, error);
             }
+            throw GapPolicy.isGap(error) ? gaps.failure(processor, error) : e;
         }
-    }
-
-    private void requireNoneExpired(EventLookup lookup, int partition, long end) {
-        long timeoutMillis = TimeUnit.NANOSECONDS.toMillis(dispatcher.timeoutNanos());
-        PartitionTombstones tombstones =
-                new PartitionTombstones(
-                        lookup, partition, selection.prefixes(), () -> timeoutMillis, () -> true);
-        MissedExpiredEventDetector detector =
-                new MissedExpiredEventDetector(tombstones, selection.prefixes(), /* start= */ 0);
-        if (!new ExpiredEventPolicy(processor, /* allowsExpired= */ false)
-                .maySkip(detector, /* start= */ 0, end, /* batch= */ 0)) {
-            throw new UnavailableException(
-                    "the tombstones of partition " + partition + " are unavailable");
-        }
-    }
-
-    private boolean pass(StoredEvent erased) {
-        if (deletions.stopsAt(erased, selection)) {
-            throw DeletionPolicy.failureAt(erased, processor);
-        }
-        return true;
     }
 }

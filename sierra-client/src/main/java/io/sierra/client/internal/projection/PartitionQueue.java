@@ -104,10 +104,6 @@ final class PartitionQueue {
                     /* unsupported= */ null,
                     event.sequence());
         }
-
-        ReceivedEvents withDue(long sequence) {
-            return new ReceivedEvents(epoch, waiting, checkpoint, unsupported, sequence);
-        }
     }
 
     /** The last known stored checkpoint. {@code epoch} counts how often it was rewound. */
@@ -181,13 +177,6 @@ final class PartitionQueue {
                 && isReceiving()) {
             received = received.upTo(known.max(checkpoint), /* newUnsupported= */ null);
             waits.onMoved();
-        }
-    }
-
-    /** Makes a checkpoint worth storing until the stored one is past this sequence. */
-    void requireCheckpointPast(long sequence) {
-        if (sequence > received.due()) {
-            received = received.withDue(sequence);
         }
     }
 

@@ -19,13 +19,13 @@ import io.sierra.client.internal.history.CheckpointVerifier;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.GapPolicy;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -66,7 +66,8 @@ public final class ProcessorRunner extends SubscriptionTask {
     private final SelectionRegistrar registration;
     private final PartitionAssignor assignor;
     private final ProcessorWorker<?> worker;
-    private final ExpiredEventPolicy expired;
+    private final GapPolicy gaps;
+    private final SkippedGapCounter skipped;
     private final CheckpointVerifier verifier;
     private final CheckpointReadExecutor reader;
     private final ProcessorStallDetector progress;
@@ -100,16 +101,13 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** The request for {@link #catchUpEnds}, which may take several ticks. */
     private @Nullable CompletableFuture<Positions> endsRequest;
 
+    /** The server's time at the processor's first start or latest rebuild. */
+    @Published private volatile long startMillis;
+
     private int failedTicks;
 
     /** True if, in time order, an event for another release stops all partitions. Receiver only. */
     private boolean isPaused;
-
-    /** The detectors of the subscription, by partition. Receiver only. */
-    private final Map<Integer, MissedExpiredEventDetector> detectors = new HashMap<>();
-
-    /** The partitions that wait for a new subscription, because a gap could not be checked. */
-    private final Set<Integer> unchecked = ConcurrentHashMap.newKeySet();
 
     /**
      * The state that is visible to other threads.
@@ -150,15 +148,13 @@ public final class ProcessorRunner extends SubscriptionTask {
             SelectionRegistrar registration,
             PartitionAssignor assignor,
             ProcessorWorker<?> worker,
-            ExpiredEventPolicy expired) {
-        this.expired = expired;
+            GapPolicy gaps) {
+        this.gaps = gaps;
         this.context = context;
         this.registration = registration;
         this.assignor = assignor;
         this.worker = worker;
-        if (expired.stopsProcessor()) {
-            worker.requireEveryEvent();
-        }
+        this.skipped = new SkippedGapCounter(worker.executor.name);
         this.verifier = new CheckpointVerifier(registration.history);
         this.reader = new CheckpointReadExecutor(worker.executor.name);
         this.progress =
@@ -271,7 +267,7 @@ public final class ProcessorRunner extends SubscriptionTask {
                 subscribe();
             }
             parked = stored.parked();
-            worker.onTick(partitions, stored, expired);
+            worker.onTick(partitions, stored, trimmedEvents()::readParked);
             failedTicks = 0;
             view = view.withBlockedReason("");
             renewCaughtUp();
@@ -294,6 +290,11 @@ public final class ProcessorRunner extends SubscriptionTask {
         }
     }
 
+    private TrimmedEventReader trimmedEvents() {
+        return new TrimmedEventReader(
+                context, registration.history, name(), gaps, startMillis, skipped);
+    }
+
     /** Returns true once the event selection is registered and checked; false if closed first. */
     private boolean renewSelections() throws Exception {
         while (closing.getCount() > 0) {
@@ -301,6 +302,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             SelectionRegistry present;
             try {
                 present = registration.renew();
+                startMillis = registration.startMillis();
                 worker.prepare();
                 registration.createStart();
             } finally {
@@ -314,8 +316,8 @@ public final class ProcessorRunner extends SubscriptionTask {
                 return true;
             }
             view = view.withBlockedReason("the search for missed events");
-            boolean needsHistory = worker.isTransactional() && expired.stopsProcessor();
-            registration.check(present, worker.deletions(), needsHistory, closing);
+            GapPolicy ofSearch = worker.isTransactional() ? gaps : GapPolicy.ALLOW_ALL;
+            registration.check(present, worker.deletions(), ofSearch, closing);
         }
         return false;
     }
@@ -359,7 +361,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         endsRequest = null;
         view = view.withCaughtUp(false);
         unsubscribe();
-        expired.clear();
+        skipped.clear();
     }
 
     /** Checks whether the instances have reached the ends that the partitions had at the start. */
@@ -434,7 +436,6 @@ public final class ProcessorRunner extends SubscriptionTask {
         });
         if (lost.isEmpty() && added.isEmpty()) {
             return view.runner() == null
-                    || !unchecked.isEmpty()
                     || partitions.values().stream().anyMatch(PartitionQueue::needsResubscribe);
         }
         if (worker.isInTimeOrder()) { // or queued events would overtake those that are read again
@@ -494,8 +495,6 @@ public final class ProcessorRunner extends SubscriptionTask {
     private void subscribe() {
         unsubscribe();
         isPaused = false;
-        detectors.clear();
-        unchecked.clear();
         Map<Integer, AnchoredCheckpoint> start = new TreeMap<>();
         partitions.forEach((partition, queue) -> {
             var unused = queue.prepareResubscribe();
@@ -505,18 +504,19 @@ public final class ProcessorRunner extends SubscriptionTask {
             SelectionRegistry selections = view.selections();
             SubscriptionRunner runner =
                     new SubscriptionRunner(
-                            /* name= */ "",
-                            context,
-                            registration.history,
-                            new SubscriptionFilter(
-                                    null,
-                                    0,
-                                    worker.deletions().widen(selections.prefixes()),
-                                    start.keySet()),
-                            worker.deletions().widen(selections.names()),
-                            new Positions(new AnchoredPositions(start)),
-                            this::onEvent,
-                            caughtUp -> {});
+                                    /* name= */ "",
+                                    context,
+                                    registration.history,
+                                    new SubscriptionFilter(
+                                            null,
+                                            0,
+                                            worker.deletions().widen(selections.prefixes()),
+                                            start.keySet()),
+                                    worker.deletions().widen(selections.names()),
+                                    new Positions(new AnchoredPositions(start, startMillis)),
+                                    this::onEvent,
+                                    caughtUp -> {})
+                            .checking(name(), gaps, skipped::onSkipped);
             if (worker.isInTimeOrder()) {
                 runner = runner.inTimeOrder(feedName());
             }
@@ -544,7 +544,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     private void onEvent(StoredEvent event) {
         PartitionQueue queue = partitions.get(event.partition());
-        if (queue == null || isPaused || !maySkipTo(queue, event.sequence())) {
+        if (queue == null || isPaused || view.runner() == null) {
             return;
         }
         if (!worker.accepts(queue, event)) {
@@ -558,37 +558,9 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** Advances past events that the subscription filtered out. */
     private void onPosition(int partition, AnchoredCheckpoint next) {
         PartitionQueue queue = partitions.get(partition);
-        if (queue != null && !isPaused && maySkipTo(queue, next.position())) {
+        if (queue != null && !isPaused && view.runner() != null) {
             queue.skipTo(next);
         }
-    }
-
-    /** Checks a gap for expired events. If that fails, the next tick resubscribes. */
-    private boolean maySkipTo(PartitionQueue queue, long sequence) {
-        SubscriptionRunner current = view.runner();
-        if (current == null || unchecked.contains(queue.partition)) {
-            return false; // this subscription is about to end
-        }
-        if (sequence <= queue.receivedCheckpoint().position() || !queue.isReceiving()) {
-            return true;
-        }
-        MissedExpiredEventDetector detector =
-                detectors.computeIfAbsent(
-                        queue.partition,
-                        partition ->
-                                worker.expiryDetector(
-                                        partition,
-                                        queue.stored(),
-                                        expired::timeoutMillis,
-                                        current::mayOmitExpired));
-        long start = queue.receivedCheckpoint().position();
-        if (!expired.maySkip(detector, start, sequence, current.batch())) {
-            unchecked.add(queue.partition);
-            isPaused = worker.isInTimeOrder();
-            return false;
-        }
-        queue.requireCheckpointPast(detector.lastExpired()); // or a restart would report it
-        return true;
     }
 
     /** Releases everything. Checkpoints of a replaced history must not overwrite restored ones. */
@@ -653,9 +625,8 @@ public final class ProcessorRunner extends SubscriptionTask {
         if (state.status() == Status.ENDED) { // the processor is resubscribing, or has yet to end
             return waiting("subscription: " + state.reason());
         }
-        long skipped = expired.skipped();
-        return skipped > 0 && state.equals(RUNNING)
-                ? new State(state.status(), "skipped expired events: at least " + skipped)
+        return skipped.count() > 0 && state.equals(RUNNING)
+                ? new State(state.status(), "skipped expired events: at least " + skipped.count())
                 : state;
     }
 
@@ -671,7 +642,8 @@ public final class ProcessorRunner extends SubscriptionTask {
     @Override
     public boolean awaitPast(Appended appended, Duration timeout) {
         ReadYourWritesCheck wait =
-                new ReadYourWritesCheck(worker, reader, appended, timeout.toNanos());
+                new ReadYourWritesCheck(
+                        worker, reader, this::trimmedEvents, appended, timeout.toNanos());
         while (true) {
             ReadYourWritesCheck.Result result =
                     isAllowed()
@@ -750,7 +722,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     public double expired() {
-        return expired.skipped();
+        return skipped.count();
     }
 
     public double parked() {

@@ -36,16 +36,6 @@ public record ProcessorSelection(StreamPrefixes prefixes, Map<String, Integer> v
         return prefixes.match(event.stream()) && selects(event.name()) && !skips(event);
     }
 
-    /** Returns true for an erased event of the application that this selection would include. */
-    boolean selectedBeforeErasure(StoredEvent event) {
-        return event.isErased()
-                && prefixes.match(event.stream())
-                && selects(event.originalName())
-                && SystemEventClassifier.isApplicationStream(event.stream())
-                && !SystemEventClassifier.isReceipt(event)
-                && !SystemEventClassifier.isDeadline(event);
-    }
-
     /**
      * Returns true for a snapshot, and for a system record unless the processor is raw or names
      * system streams.

@@ -1,6 +1,5 @@
 package io.sierra.client.internal.projection;
 
-import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.OutcomeUnknownException;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.Recorded;
@@ -23,13 +22,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Handles a processor's events, stores its checkpoints, and retries or parks failed events. */
@@ -41,7 +37,11 @@ public abstract class ProcessorWorker<E> {
 
     private static final long LAST_SAVE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final long TOMBSTONE_TIMEOUT_MILLIS = 1_000;
+    /**
+     * Checkpoints that have passed only filtered events are stored this often. After a crash, the
+     * server would report those events as a gap if they have expired and their names are unknown.
+     */
+    private static final long SKIPS_SAVE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     final KeyedExecutor executor;
     private final CheckpointStore store;
@@ -50,7 +50,9 @@ public abstract class ProcessorWorker<E> {
     final EventLookup lookup;
     private final RetryPolicy retries;
     private final AtomicLong retried = new AtomicLong();
-    private boolean needsEveryEvent;
+
+    /** When the deferred checkpoints were last due. Only for the processor's thread. */
+    private long skipsSavedNanos = System.nanoTime();
 
     /** The number of batches or events handled successfully. */
     private final AtomicLong successes = new AtomicLong();
@@ -79,6 +81,11 @@ public abstract class ProcessorWorker<E> {
         FailureSummary withReported(String failure) {
             return new FailureSummary(tasks, failure);
         }
+    }
+
+    /** Reads parked events; see {@link TrimmedEventReader#readParked}. */
+    interface EventSource {
+        Optional<StoredEvent> read(ParkedEvents.Entry entry) throws InterruptedException;
     }
 
     /** How often a failed event is retried. The pause doubles after each attempt. */
@@ -143,13 +150,8 @@ public abstract class ProcessorWorker<E> {
     /**
      * Returns true if this application version handles the event. If only another version can,
      * pauses the partition at the event.
-     *
-     * @throws ExpiredEventsException if the processor must not pass this erased event
      */
     boolean accepts(PartitionQueue queue, StoredEvent event) {
-        if (deletions().stopsAt(event, selection) && queue.isAwaited(event)) {
-            throw DeletionPolicy.failureAt(event, executor.name);
-        }
         if (knows(event)) {
             return true;
         }
@@ -266,46 +268,7 @@ public abstract class ProcessorWorker<E> {
                                     && !changes.positions().containsKey(queue.partition);
                     return isDeleted ? Optional.<AnchoredCheckpoint>empty() : Optional.of(stored);
                 });
-        if (position.isPresent() && mayHideExpiry(queue, position.get().position())) {
-            queue.close(); // the next tick reads the partition again, and finds the gap
-        }
         position.ifPresentOrElse(queue::moveTo, queue::close); // the next tick starts over
-    }
-
-    /** Makes {@link #reopen} look for expired events. Call before the processor starts. */
-    void requireEveryEvent() {
-        needsEveryEvent = true;
-    }
-
-    /**
-     * Returns true if another instance may have skipped the first events of a trim. An instance
-     * detects a trim only at its last event, which this queue may have received before the trim.
-     */
-    private boolean mayHideExpiry(PartitionQueue queue, long position) throws InterruptedException {
-        if (!needsEveryEvent || position <= queue.handledPosition()) {
-            return false;
-        }
-        MissedExpiredEventDetector detector =
-                expiryDetector(
-                        queue.partition, position, () -> TOMBSTONE_TIMEOUT_MILLIS, () -> true);
-        try {
-            detector.refresh(position, /* batch= */ 0);
-            return detector.lastExpired() >= position;
-        } catch (ExecutionException | TimeoutException e) {
-            return true;
-        }
-    }
-
-    MissedExpiredEventDetector expiryDetector(
-            int partition,
-            long position,
-            LongSupplier timeoutMillis,
-            BooleanSupplier mayOmitExpired) {
-        return new MissedExpiredEventDetector(
-                new PartitionTombstones(
-                        lookup, partition, selection.prefixes(), timeoutMillis, mayOmitExpired),
-                selection.prefixes(),
-                position);
     }
 
     /**
@@ -327,21 +290,34 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Parks an event if an earlier event of its stream is parked. Returns true if it is parked. */
-    static boolean parkIfStreamIsParked(
+    boolean parkIfStreamIsParked(
             PartitionQueue queue, StoredEvent event, CheckpointStore.Operations changes)
             throws Exception {
-        if (!queue.parked.contains(event.stream())) {
-            return false;
+        for (String stream : parkedStreamsOf(queue, event)) {
+            ParkedEvents.Entry first = changes.firstOf(queue.partition, stream).orElse(null);
+            if (first == null) {
+                queue.parked.remove(stream);
+            } else if (first.sequence() <= event.sequence()) {
+                if (first.sequence() < event.sequence()) {
+                    changes.park(DeadLetterFactory.behind(stream, event));
+                }
+                return true;
+            }
         }
-        Optional<ParkedEvents.Entry> first = changes.firstOf(queue.partition, event.stream());
-        if (first.isEmpty()) {
-            queue.parked.remove(event.stream());
-            return false;
+        return false;
+    }
+
+    /**
+     * Returns the possibly parked streams that hold an event back. A trim waits for the trimmed
+     * stream, whose retry would otherwise write rows after their deletion.
+     */
+    List<String> parkedStreamsOf(PartitionQueue queue, StoredEvent event) {
+        if (queue.parked.isEmpty()) {
+            return List.of();
         }
-        if (first.get().sequence() < event.sequence()) {
-            changes.park(DeadLetterFactory.of(event, DeadLetterFactory.BLOCKED_BY_EARLIER));
-        }
-        return first.get().sequence() <= event.sequence();
+        return Stream.concat(deletions().trimmedStreamOf(event).stream(), Stream.of(event.stream()))
+                .filter(queue.parked::contains)
+                .toList();
     }
 
     /**
@@ -472,8 +448,12 @@ public abstract class ProcessorWorker<E> {
     void onTick(
             Map<Integer, PartitionQueue> partitions,
             CheckpointStore.Summary stored,
-            ExpiredEventPolicy expired) {
-        boolean defersSkips = store.defersSkips();
+            EventSource reader) {
+        boolean areSkipsDue = System.nanoTime() - skipsSavedNanos >= SKIPS_SAVE_NANOS;
+        if (areSkipsDue) {
+            skipsSavedNanos = System.nanoTime();
+        }
+        boolean defersSkips = store.defersSkips() && !areSkipsDue;
         for (PartitionQueue queue : partitions.values()) {
             boolean isDue =
                     !queue.handledCheckpoint().equals(queue.storedCheckpoint())
@@ -495,7 +475,7 @@ public abstract class ProcessorWorker<E> {
             if (queue != null && queue.retrying.add(entry.stream())) {
                 executor.add(
                         executorKeyOf(entry.partition(), entry.stream()),
-                        () -> retry(queue, entry.stream(), expired));
+                        () -> retry(queue, entry.stream(), reader));
             }
         }
     }
@@ -716,10 +696,10 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Retries the first parked event of a stream. Runs as an executor task. */
-    private long retry(PartitionQueue queue, String stream, ExpiredEventPolicy expired) {
+    private long retry(PartitionQueue queue, String stream, EventSource reader) {
         if (queue.begin()) {
             try {
-                if (retryFirst(queue, stream, expired)) {
+                if (retryFirst(queue, stream, reader)) {
                     return 0;
                 }
             } catch (Throwable e) { // the next tick tries again
@@ -758,7 +738,7 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Returns true if the stream may have another parked event to retry. */
-    private boolean retryFirst(PartitionQueue queue, String stream, ExpiredEventPolicy expired)
+    private boolean retryFirst(PartitionQueue queue, String stream, EventSource reader)
             throws Exception {
         ParkedEvents.Entry entry = firstParked(queue.partition, stream).orElse(null);
         if (entry == null || entry.reason() != null || wouldOvertake(queue, entry)) {
@@ -769,18 +749,8 @@ public abstract class ProcessorWorker<E> {
         }
 
         try {
-            StoredEvent event = lookup.find(entry.id()).orElse(null);
-            if (event == null && !lookup.hasExpired(stream, entry.partition(), entry.sequence())) {
-                throw new IllegalStateException(
-                        "the parked event was not found on any node, although it has not expired");
-            }
-            if (event == null) {
-                expired.beforeSkip("stream " + stream);
-                removeParked(entry);
-                expired.onSkipped(/* events= */ 1);
-            } else if (deletions().stopsAt(event, selection)) {
-                throw DeletionPolicy.failureAt(event, executor.name);
-            } else if (!decoder.isVisible().test(event) || selection.skips(event)) {
+            StoredEvent event = reader.read(entry).orElse(null);
+            if (event == null || !decoder.isVisible().test(event) || selection.skips(event)) {
                 removeParked(entry);
             } else if (knows(event)) {
                 handleParked(queue, entry, event);

@@ -31,13 +31,23 @@ public record ProjectionReset(
         void clear(Connection transaction) throws Exception;
     }
 
-    /** Resets the checkpoints and empties the read model in one transaction. */
-    public void run(Cleaner cleaner) throws Exception {
+    /**
+     * Checks for gaps, and then resets the checkpoints and empties the read model in one
+     * transaction.
+     *
+     * @param startMillis the server's time before the check, which becomes the projection's start
+     */
+    public void run(HistoryGapCheck check, long startMillis, Cleaner cleaner) throws Exception {
+        check.run(
+                store.transact(CheckpointStore.Operations::selections).afterReset(selection),
+                startMillis);
         AdaptiveTimeout limit = store.newLimit();
         for (int attempt = 1; ; attempt++) {
             try {
                 store.transact(
-                        Transactions.DEFAULT_ISOLATION, limit, changes -> reset(changes, cleaner));
+                        Transactions.DEFAULT_ISOLATION,
+                        limit,
+                        changes -> reset(changes, startMillis, cleaner));
                 return;
             } catch (Exception e) {
                 if (attempt == ATTEMPTS || !SqlDatabase.isConflict(e)) {
@@ -47,7 +57,8 @@ public record ProjectionReset(
         }
     }
 
-    private boolean reset(SqlCheckpointStore.SqlOperations changes, Cleaner cleaner)
+    private boolean reset(
+            SqlCheckpointStore.SqlOperations changes, long startMillis, Cleaner cleaner)
             throws Exception {
         SelectionRegistry next = changes.lockSelections().afterReset(selection);
         changes.setSelections(next);
@@ -60,7 +71,8 @@ public record ProjectionReset(
         }
         var unused = changes.rewind();
         changes.removeAllParked();
-        changes.setNote(StartCheckpointInitializer.NOTE, "");
+        changes.setNote(ProcessorStart.NOTE, "");
+        changes.setNote(ProcessorStateKeys.SINCE, Long.toString(startMillis));
         changes.setNote(NOTE, next.revision());
         changes.schema().call(() -> cleaner.clear(changes.connection()));
         // TRUNCATE commits in MySQL and H2, after which instances may have written rows too early.

@@ -3,10 +3,12 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.Appended;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.resp.StoredEvent;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,7 @@ final class ReadYourWritesCheck {
 
     private final ProcessorWorker<?> worker;
     private final CheckpointReadExecutor reader;
+    private final Supplier<TrimmedEventReader> trimmed;
     private final Appended appended;
     private final long timeoutNanos;
     private final long startNanos = System.nanoTime();
@@ -36,10 +39,12 @@ final class ReadYourWritesCheck {
     ReadYourWritesCheck(
             ProcessorWorker<?> worker,
             CheckpointReadExecutor reader,
+            Supplier<TrimmedEventReader> trimmed,
             Appended appended,
             long timeoutNanos) {
         this.worker = worker;
         this.reader = reader;
+        this.trimmed = trimmed;
         this.appended = appended;
         this.timeoutNanos = timeoutNanos;
     }
@@ -69,6 +74,13 @@ final class ReadYourWritesCheck {
             long position = checkpoint.position();
             if (queue == null && position > selected) {
                 selected = worker.firstSelected(partition, position, end, selections);
+                if (position < end && selected == end) { // the scan omits trimmed events
+                    selected =
+                            trimmed.get()
+                                    .firstSelectedOf(appended, position, selections)
+                                    .map(StoredEvent::sequence)
+                                    .orElse(end);
+                }
                 position = selected;
             }
             if (position < end) {

@@ -4,10 +4,10 @@ import io.sierra.client.MissedEvents;
 import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
 import io.sierra.client.UnavailableException;
+import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.CheckpointDivergenceCheck;
-import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.subscription.ClientContext;
-import io.sierra.client.internal.subscription.GapCheck;
+import io.sierra.client.internal.subscription.GapPolicy;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
 import io.sierra.client.resp.StoredEvent;
@@ -16,10 +16,14 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records in the checkpoint store which events a starting processor handles. If an earlier release
@@ -32,7 +36,7 @@ public final class SelectionRegistrar {
     /** The most missed events that are handled late. Each is parked until it is handled. */
     private static final int MAX_MISSED = 1_000;
 
-    private static final long POLL_MILLIS = 10;
+    private static final long CONNECT_MILLIS = 200;
 
     final ProcessorSelection own;
     final CheckpointDivergenceCheck history;
@@ -44,6 +48,9 @@ public final class SelectionRegistrar {
 
     /** True if the store may have {@link #own} as an unchecked selection. */
     private boolean mayBeUnchecked;
+
+    /** The request for the start of a new processor. */
+    private @Nullable CompletableFuture<Long> timeRequest;
 
     public SelectionRegistrar(
             ClientContext context,
@@ -63,10 +70,30 @@ public final class SelectionRegistrar {
         this.startsFromNow = startsFromNow;
     }
 
+    /** See {@link ProcessorStart#millis}. */
+    long startMillis() throws Exception {
+        return ProcessorStart.millis(store, this::serverMillis);
+    }
+
+    /** Waits only briefly for a lazy client's first connection, and keeps the request. */
+    private long serverMillis() throws Exception {
+        if (timeRequest == null || timeRequest.isCompletedExceptionally()) {
+            timeRequest = context.serverMillis();
+        }
+        if (startsFromNow || context.dispatcher().hasConnected()) {
+            return context.dispatcher().await(timeRequest);
+        }
+        try {
+            return timeRequest.get(CONNECT_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new UnavailableException("no node has responded yet");
+        }
+    }
+
     /** Creates the checkpoints of a processor that starts from now, unless it has checkpoints. */
     void createStart() throws Exception {
         if (startsFromNow) {
-            StartCheckpointInitializer.createAtEnd(store, context);
+            ProcessorStart.createAtEnd(store, context);
         }
     }
 
@@ -106,18 +133,17 @@ public final class SelectionRegistrar {
      * Searches for missed events and applies the {@link MissedEvents} policy, normally marking the
      * selection as checked. Changes nothing if another instance changes the selections meanwhile.
      *
-     * @param deletions decides whether erased events count as missed
-     * @param needsHistory whether to fail at expired events, which may have been missed
+     * @param gaps decides whether deleted events stop the search, because they may have been missed
      * @param closing aborts the search when it reaches zero
      * @throws MissedEventsException if missed events can be neither handled nor skipped
      */
     void check(
             SelectionRegistry present,
             DeletionPolicy deletions,
-            boolean needsHistory,
+            GapPolicy gaps,
             CountDownLatch closing)
             throws Exception {
-        List<StoredEvent> missed = find(present, deletions, needsHistory, closing);
+        List<StoredEvent> missed = find(present, deletions, gaps, closing);
         if (closing.getCount() == 0) {
             return;
         }
@@ -172,7 +198,7 @@ public final class SelectionRegistrar {
             }
             changes.setSelections(next);
             for (StoredEvent event : missed) {
-                changes.park(DeadLetterFactory.of(event, DeadLetterFactory.BLOCKED_BY_EARLIER));
+                changes.park(DeadLetterFactory.behind(event.stream(), event));
                 changes.retryFirstOf(event.partition(), event.stream());
             }
             return true;
@@ -191,15 +217,20 @@ public final class SelectionRegistrar {
     private List<StoredEvent> find(
             SelectionRegistry present,
             DeletionPolicy deletions,
-            boolean needsHistory,
+            GapPolicy gaps,
             CountDownLatch closing)
             throws Exception {
         List<String> names =
                 own.versions().keySet().stream()
                         .filter(name -> !present.wasSelected(own.prefixes(), name))
                         .toList();
-        boolean hasOnlyNewVersions = names.isEmpty() && !own.versions().isEmpty();
-        Map<Integer, Long> ends = hasOnlyNewVersions ? Map.of() : settledPositions();
+
+        List<String> prefixes =
+                own.byPrefix()
+                        .filter(part -> !present.wasSelected(part))
+                        .map(part -> part.prefixes().common())
+                        .toList();
+        Map<Integer, Long> ends = prefixes.isEmpty() ? Map.of() : settledPositions();
         if (ends.isEmpty()) {
             return List.of();
         }
@@ -208,18 +239,22 @@ public final class SelectionRegistrar {
         ends.keySet().retainAll(stored.keySet());
         ends.replaceAll((partition, end) -> Math.min(end, stored.getOrDefault(partition, 0L)));
 
-        Map<Integer, Long> start = StartCheckpointInitializer.read(store);
+        AnchoredPositions start =
+                new AnchoredPositions(
+                        AnchoredPositions.checkpointsOf(ProcessorStart.read(store)),
+                        context.dispatcher().await(context.serverMillis()));
         int enough = policy == MissedEvents.HANDLE ? MAX_MISSED + 1 : 1;
         List<StoredEvent> missed = new CopyOnWriteArrayList<>();
         Consumer<StoredEvent> collector =
                 event -> {
                     if (event.sequence() < ends.getOrDefault(event.partition(), 0L)
-                            && isMissed(event, present, deletions)
+                            && isMissed(event, present)
                             && missed.size() < enough) {
                         missed.add(withoutContents(event));
                     }
                 };
-        SubscriptionFilter scope = new SubscriptionFilter(null, 0, own.prefixes(), ends.keySet());
+        SubscriptionFilter scope =
+                new SubscriptionFilter(null, 0, new StreamPrefixes(prefixes), ends.keySet());
         try (SubscriptionRunner search =
                 new SubscriptionRunner(
                                 /* name= */ "",
@@ -230,45 +265,21 @@ public final class SelectionRegistrar {
                                 new Positions(start),
                                 collector,
                                 positions -> {})
-                        .checking(needsHistory ? gapCheck(present) : GapCheck.NONE)
+                        .checking(
+                                processor + ", which selects more events than before,",
+                                policy == MissedEvents.SKIP ? GapPolicy.ALLOW_ALL : gaps,
+                                /* onSkipped= */ null)
                         .begin()) {
-            while (!hasReached(search.positions(), ends) && missed.size() < enough) {
-                if (closing.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-                    break;
-                }
-                if (search.hasEnded()) {
-                    search.join(); // rethrows the subscription's failure
-                    throw new UnavailableException("the client is closed");
-                }
-            }
+            search.awaitUntil(() ->
+                    hasReached(search.positions(), ends)
+                            || missed.size() >= enough
+                            || closing.getCount() == 0);
         }
         return List.copyOf(missed);
     }
 
-    /** Returns the check for expired events in the streams for which this release selects more. */
-    private GapCheck gapCheck(SelectionRegistry present) {
-        List<String> widened =
-                own.byPrefix()
-                        .filter(part -> !present.wasSelected(part))
-                        .map(part -> part.prefixes().common())
-                        .toList();
-        return widened.isEmpty() || policy == MissedEvents.SKIP
-                ? GapCheck.NONE
-                : new SubscriptionGapCheck(
-                        processor + ", which selects more events than before,",
-                        new EventLookup(context.dispatcher()),
-                        new StreamPrefixes(widened),
-                        /* range= */ null);
-    }
-
-    private boolean isMissed(
-            StoredEvent event, SelectionRegistry present, DeletionPolicy deletions) {
-        if (event.isErased()) {
-            return deletions.stopsAt(event, own)
-                    && present.checked().stream()
-                            .noneMatch(earlier -> earlier.selectedBeforeErasure(event));
-        }
-        return own.selects(event) && !present.wasSelected(event);
+    private boolean isMissed(StoredEvent event, SelectionRegistry present) {
+        return !event.isErased() && own.selects(event) && !present.wasSelected(event);
     }
 
     private static boolean hasReached(Positions positions, Map<Integer, Long> ends) {

@@ -200,8 +200,8 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             List<StoredEvent> events = batch.events();
             boolean hasParked =
                     events.stream()
-                            .anyMatch(
-                                    event -> batch.queueOf(event).parked.contains(event.stream()));
+                            .anyMatch(event ->
+                                    !parkedStreamsOf(batch.queueOf(event), event).isEmpty());
             wasCalled = false;
             boolean isCommitted =
                     commit(

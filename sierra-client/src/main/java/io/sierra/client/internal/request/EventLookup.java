@@ -2,7 +2,6 @@ package io.sierra.client.internal.request;
 
 import io.sierra.client.Appended;
 import io.sierra.client.IdConflictException;
-import io.sierra.client.SierraException;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingCommandSender;
@@ -23,9 +22,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -171,21 +168,15 @@ public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocal
         return end;
     }
 
-    /**
-     * Visits a partition's tombstones from {@code start} on, the newest first.
-     *
-     * @param timeoutMillis the timeout of each request
-     */
-    public void scanTombstones(
-            int partition, long start, long timeoutMillis, Consumer<StoredEvent> visitor)
-            throws InterruptedException, ExecutionException, TimeoutException {
+    /** Visits a partition's tombstones from {@code start} on, the newest first. */
+    public void scanTombstones(int partition, long start, Consumer<StoredEvent> visitor) {
         ScanTarget tombstones =
                 ScanTarget.ofStream("$erased", SystemStreams.keyOfOrders(partition));
         String newest = "+";
         for (int count = 1; ; count = TOMBSTONES_PER_PAGE) { // usually no tombstone is new
             List<Object> words = tombstones.scan(newest, "-");
             words.addAll(List.of("COUNT", count));
-            Page page = startScan(words, partition).get(timeoutMillis, TimeUnit.MILLISECONDS);
+            Page page = dispatcher.await(startScan(words, partition));
             long version = 0;
             for (StoredEvent tombstone : page.events()) {
                 if (tombstone.sequence() < start) {
@@ -198,20 +189,6 @@ public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocal
                 return;
             }
             newest = Long.toString(version - 1);
-        }
-    }
-
-    /** Visits the tombstones with the client's timeout and exceptions. */
-    public void scanTombstones(int partition, long start, Consumer<StoredEvent> visitor) {
-        try {
-            scanTombstones(partition, start, Long.MAX_VALUE, visitor);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new UnavailableException("interrupted while reading tombstones");
-        } catch (ExecutionException | TimeoutException e) {
-            throw e.getCause() instanceof SierraException failure
-                    ? failure
-                    : new IllegalStateException(e);
         }
     }
 
@@ -266,12 +243,6 @@ public record EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocal
     private static long readTrimmed(RespReader in) throws IOException {
         RespValue time = in.read().asDictionary().get("latest_trimmed_time");
         return time instanceof RespValue.Int millis ? millis.value() : -1;
-    }
-
-    /** Like {@link #generation(String)}, but waits for at most {@code timeoutMillis}. */
-    public StreamGeneration generation(String stream, long timeoutMillis)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        return generationAsync(stream).get(timeoutMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Returns true if the event that was stored at this sequence has expired. */

@@ -102,7 +102,7 @@ public final class PartitionTrimCheck implements TrimCheck {
     }
 
     private void addGap(StoredEvent tombstone, List<ExpiryTombstone> found) {
-        ExpiryTombstone expiry = ExpiryTombstone.of(tombstone, /* countsSnapshots= */ false);
+        ExpiryTombstone expiry = ExpiryTombstone.of(tombstone);
         if (expiry != null
                 && expiry.mayCover(target)
                 && (since == null || !expiry.isBefore(since))) {

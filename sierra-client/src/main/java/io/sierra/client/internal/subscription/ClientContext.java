@@ -4,6 +4,7 @@ import io.sierra.client.DivergedException;
 import io.sierra.client.Positions;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
+import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.EventLookup;
 import java.util.HashMap;
@@ -35,6 +36,13 @@ public record ClientContext(
     public NodeAddress node(int index) {
         List<NodeAddress> nodes = dispatcher.addresses();
         return nodes.get(Math.floorMod(index, nodes.size()));
+    }
+
+    /** Returns the server's time, which becomes the start of a new consumer. */
+    public CompletableFuture<Long> serverMillis() {
+        return dispatcher.start(
+                RemoteCall.of(
+                        List.of("HELLO"), RemoteCall.READ, in -> NodeConnector.timeOf(in.read())));
     }
 
     /** Asks the leaders of all partitions for the positions after their last events. */

@@ -20,9 +20,6 @@ import java.util.function.BooleanSupplier;
 final class FeedReader {
     private static final int MAX_NAME_BYTES = 255;
 
-    /** Limits how late a processor learns that events behind its position have expired. */
-    private static final long MAX_BATCH_NANOS = 250_000_000;
-
     private final SubscriptionConnection link;
     private final SubscriptionCursor cursor;
     private final StalledSubscriptionDetector stalls;
@@ -30,7 +27,6 @@ final class FeedReader {
     private final StreamPrefixes prefixes;
     private final Runnable onCaughtUp;
     private boolean isFirstPage = true;
-    private long batchNanos = System.nanoTime() - MAX_BATCH_NANOS;
 
     /** When the reader last reported that it had caught up. */
     private long caughtUpNanos;
@@ -45,14 +41,7 @@ final class FeedReader {
         this.cursor = link.cursor();
         this.stalls = new StalledSubscriptionDetector(cursor, link.partitions());
         this.name = acceptable(name);
-        this.prefixes = withinLimit(cursor.scope.prefixes());
-    }
-
-    /** The selections of several application releases may together have too many prefixes. */
-    private static StreamPrefixes withinLimit(StreamPrefixes prefixes) {
-        return prefixes.each().size() <= StreamPrefixes.MAX_COUNT
-                ? prefixes
-                : StreamPrefixes.of(prefixes.common());
+        this.prefixes = SubscriptionFilter.withinLimit(cursor.scope.prefixes());
     }
 
     /** Shortens a name and replaces its control characters, as the server requires. */
@@ -97,6 +86,7 @@ final class FeedReader {
         }
         List<Object> words = new ArrayList<>(List.of("EFEED", "AFTER", token.encode()));
         words.addAll(SubscriptionFilter.optionsOf(prefixes, link.names()));
+        words.addAll(link.gaps().options(cursor.startMillis, /* isFeed= */ true));
         if (!name.isEmpty()) {
             words.addAll(List.of("NAME", name));
         }
@@ -110,13 +100,11 @@ final class FeedReader {
     private void readPage(RespReader in, BooleanSupplier isClosed) throws IOException {
         List<StoredEvent> events = List.of();
         String text = "";
-        boolean hasExpired = false;
         boolean isCaughtUp = false;
         for (long fields = in.number(); fields > 0; fields--) {
             switch (in.text()) {
                 case "events" -> events = StoredEvent.readAll(in);
                 case "token" -> text = in.text();
-                case "expired" -> hasExpired = in.read().equals(new RespValue.Bool(true));
                 case "caught_up" -> isCaughtUp = in.read().equals(new RespValue.Bool(true));
                 default -> in.skip();
             }
@@ -127,15 +115,11 @@ final class FeedReader {
         } catch (IllegalArgumentException e) {
             throw new ProtocolException("the token of the EFEED reply " + e.getMessage());
         }
-        if (hasExpired || System.nanoTime() - batchNanos >= MAX_BATCH_NANOS) {
-            batchNanos = System.nanoTime();
-            cursor.batch++;
-        }
-        cursor.mayOmitExpired = hasExpired;
         for (StoredEvent event : events) {
             if (isClosed.getAsBoolean()) {
                 return;
             }
+            link.gaps().beforeDelivery(event, link.names());
             cursor.deliver(event);
         }
         if (!events.isEmpty()) {

@@ -8,6 +8,7 @@ import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
+import io.sierra.protocol.id.PartitionKey;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -64,8 +65,13 @@ final class PushedEventReader {
         this.onCaughtUp = onCaughtUp;
     }
 
-    /** Sends the subscribe command. {@code isAll} selects every partition of the store. */
-    void subscribe(boolean isAll) throws IOException {
+    /**
+     * Sends the subscribe command.
+     *
+     * @param isAll selects every partition of the store
+     * @param key the only partition key whose gaps count; null for all
+     */
+    void subscribe(boolean isAll, @Nullable PartitionKey key) throws IOException {
         List<Object> words = new ArrayList<>();
         String stream = cursor.scope.stream();
         if (stream == null) {
@@ -90,8 +96,16 @@ final class PushedEventReader {
         }
         words.addAll(List.of("WINDOW", WINDOW, "WITH", "CAUGHTUP"));
         words.addAll(List.of("HEARTBEAT", SubscriptionConnection.HEARTBEAT_MILLIS));
-        StreamPrefixes common = StreamPrefixes.of(cursor.scope.prefixes().common());
-        words.addAll(SubscriptionFilter.optionsOf(common, link.names()));
+        StreamPrefixes prefixes = cursor.scope.prefixes();
+        if (link.gaps().isOldNode) {
+            prefixes = StreamPrefixes.of(prefixes.common());
+        } else if (key != null) {
+            words.addAll(List.of("PARTITION_KEY", key));
+        }
+        words.addAll(SubscriptionFilter.optionsOf(prefixes, link.names()));
+        if (stream == null) {
+            words.addAll(link.gaps().options(cursor.startMillis, /* isFeed= */ false));
+        }
         send(words, link::requireSuccess);
     }
 

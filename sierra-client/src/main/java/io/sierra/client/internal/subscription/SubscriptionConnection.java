@@ -21,7 +21,8 @@ record SubscriptionConnection(
         List<Integer> partitions,
         SubscriptionCursor cursor,
         List<String> names,
-        CheckpointDivergenceCheck history) {
+        CheckpointDivergenceCheck history,
+        GapHandler gaps) {
     /** The longest time that a healthy node stays silent. */
     static final int HEARTBEAT_MILLIS = 500;
 
@@ -45,7 +46,9 @@ record SubscriptionConnection(
         if (error.startsWith("DIVERGED")) {
             throw history.rejected(error);
         }
-        if (RetryingCommandSender.isPermanent(error)) {
+        if (GapPolicy.isGap(error)) {
+            gaps.onGap(error);
+        } else if (RetryingCommandSender.isPermanent(error)) {
             throw new RefusedException(error);
         }
         throw new IOException(error);

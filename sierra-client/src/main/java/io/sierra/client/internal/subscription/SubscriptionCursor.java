@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers a subscription's events and tracks its checkpoints across connections. The
@@ -27,13 +28,17 @@ final class SubscriptionCursor {
     /** Receives each checkpoint before which all events were delivered or filtered out. */
     BiConsumer<Integer, AnchoredCheckpoint> listener = (partition, checkpoint) -> {};
 
-    /** See {@link SubscriptionRunner#batch}. */
+    /** Increases whenever data arrives that may omit newly trimmed events. */
     long batch;
 
-    /** See {@link SubscriptionRunner#mayOmitExpired}. */
-    boolean mayOmitExpired = true;
+    /** The check of a subscription to a single stream that needs every event; otherwise null. */
+    @Nullable StreamGapCheck streamCheck;
 
-    GapCheck gaps = GapCheck.NONE;
+    /** The consumer's start, by the server's clock. Earlier trims hide their events. */
+    @Published volatile long startMillis;
+
+    /** True once the subscription has caught up, and so has passed all earlier trims. */
+    @Published volatile boolean hasCaughtUp;
 
     private final Consumer<StoredEvent> handler;
 
@@ -46,6 +51,7 @@ final class SubscriptionCursor {
     SubscriptionCursor(SubscriptionFilter scope, Positions start, Consumer<StoredEvent> handler) {
         this.scope = scope;
         this.handler = handler;
+        this.startMillis = AnchoredPositions.startOf(start.next());
         this.stream = AnchoredCheckpoint.at(scope.fromVersion());
         partitions.putAll(AnchoredPositions.checkpointsOf(start.next()));
         partitions.values().removeIf(checkpoint -> checkpoint.position() <= 0);
@@ -75,7 +81,8 @@ final class SubscriptionCursor {
     }
 
     Positions positions() {
-        return new Positions(new AnchoredPositions(Map.copyOf(partitions)));
+        long start = hasCaughtUp ? 0 : startMillis; // read before the checkpoints
+        return new Positions(new AnchoredPositions(Map.copyOf(partitions), start));
     }
 
     /** Returns the checkpoints that have passed events. A stream may start at a future version. */
@@ -94,11 +101,7 @@ final class SubscriptionCursor {
     }
 
     void deliver(StoredEvent event) throws IOException {
-        if (scope.stream() == null) {
-            checkGap(event.partition(), at(event.partition()).position(), event.sequence());
-        } else {
-            checkGap(event.partition(), stream.position(), event.version());
-        }
+        checkStream(event.version());
         handler.accept(event);
         if (scope.stream() != null) {
             stream = AnchoredCheckpoint.afterVersion(event.version(), event.id());
@@ -108,7 +111,7 @@ final class SubscriptionCursor {
 
     /** Passes filtered events or adopts a later anchor. Never moves back. */
     void skipTo(ScanTarget log, AnchoredCheckpoint checkpoint) throws IOException {
-        checkGap(log.partition(), at(log).position(), checkpoint.position());
+        checkStream(checkpoint.position());
         AnchoredCheckpoint later = at(log).max(checkpoint);
         if (log.isStream()) {
             stream = later;
@@ -118,9 +121,9 @@ final class SubscriptionCursor {
         }
     }
 
-    private void checkGap(int partition, long start, long end) throws IOException {
-        if (start < end && mayOmitExpired) {
-            gaps.beforeSkip(logOf(partition), start, end, batch);
+    private void checkStream(long nextVersion) throws IOException {
+        if (streamCheck != null && stream.position() < nextVersion) {
+            streamCheck.beforeSkip(stream.position(), batch);
         }
     }
 

@@ -41,11 +41,20 @@ public record SubscriptionFilter(
         return new StreamPrefixes(all);
     }
 
+    /** The selections of several application releases may together have too many prefixes. */
+    static StreamPrefixes withinLimit(StreamPrefixes prefixes) {
+        return prefixes.each().size() <= StreamPrefixes.MAX_COUNT
+                ? prefixes
+                : StreamPrefixes.of(prefixes.common());
+    }
+
     /** Returns the options of a command that select streams and event names. */
     public static List<Object> optionsOf(StreamPrefixes prefixes, List<String> names) {
         List<Object> words = new ArrayList<>();
-        if (!prefixes.equals(StreamPrefixes.ALL)) {
-            prefixes.each().forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
+        if (!withinLimit(prefixes).equals(StreamPrefixes.ALL)) {
+            withinLimit(prefixes)
+                    .each()
+                    .forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
         }
         if (!names.isEmpty()) {
             words.addAll(List.of("NAMES", names.size()));

@@ -6,19 +6,24 @@ import io.sierra.client.Positions;
 import io.sierra.client.RefusedException;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.Subscription.Status;
+import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.DaemonThreads;
 import io.sierra.client.internal.Published;
+import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.NodeConnector.OpenedConnection;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.internal.history.CheckpointVerifier;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.id.PartitionKey;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.Socket;
@@ -32,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +50,8 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
     private static final long STABLE_NANOS = 1_000_000_000;
     private static final long MAX_BACKOFF_MILLIS = 500;
+    private static final long POLL_MILLIS = 10;
+    private static final long START_SECONDS = 5;
 
     private final String name;
     private final ClientContext context;
@@ -57,6 +65,9 @@ public final class SubscriptionRunner extends SubscriptionTask {
     private final ReadTimeout readTimeout = new ReadTimeout();
     private final CountDownLatch closing = new CountDownLatch(1);
 
+    /** Reaches zero when the start is known, or when no node could tell it. */
+    private final CountDownLatch started = new CountDownLatch(1);
+
     /**
      * The partitions that are left out because their history could not be checked. Each has a
      * request that succeeds when the partition is available again.
@@ -65,6 +76,11 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
     /** The name under which all partitions are read in time order; null to subscribe instead. */
     private @Nullable String feedName;
+
+    private GapHandler gaps = new GapHandler("", GapPolicy.ALLOW_ALL, /* onSkipped= */ null);
+
+    /** The only partition key whose gaps count; null for all. */
+    private @Nullable PartitionKey checkedKey;
 
     private long pauseMillis;
 
@@ -109,9 +125,27 @@ public final class SubscriptionRunner extends SubscriptionTask {
         return this;
     }
 
-    /** Lets a check stop the subscription at a gap. Call this before starting. */
-    public SubscriptionRunner checking(GapCheck gaps) {
-        cursor.gaps = gaps;
+    /**
+     * Stops the subscription at the gaps that a policy does not allow. Call this before starting.
+     *
+     * @param onSkipped receives the causes of gaps, if the policy allows all of them
+     */
+    public SubscriptionRunner checking(
+            String consumer, GapPolicy policy, @Nullable Consumer<String> onSkipped) {
+        gaps = new GapHandler(consumer, policy, onSkipped);
+        String stream = cursor.scope.stream();
+        if (stream != null
+                && !policy.allowsAll()
+                && SystemEventClassifier.countsIfExpired(stream)) {
+            cursor.streamCheck =
+                    new StreamGapCheck(consumer, new EventLookup(context.dispatcher()), stream);
+        }
+        return this;
+    }
+
+    /** Ignores the gaps of other partition keys, unless null. Call this before starting. */
+    public SubscriptionRunner checkingOnly(@Nullable PartitionKey key) {
+        checkedKey = key;
         return this;
     }
 
@@ -132,20 +166,26 @@ public final class SubscriptionRunner extends SubscriptionTask {
         return begin();
     }
 
-    /**
-     * Returns a number that increases whenever data arrives that may omit newly expired events.
-     * Only for the handler and the listener.
-     */
-    public long batch() {
-        return cursor.batch;
+    /** Waits briefly for the start, so that the caller's next trim counts as a later one. */
+    public SubscriptionRunner awaitStart() {
+        try {
+            if (cursor.startMillis == AnchoredPositions.NOT_STARTED) {
+                var unused = started.await(START_SECONDS, TimeUnit.SECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return this;
     }
 
-    /**
-     * Returns false if the server has confirmed that the current page omits no expired event. Only
-     * for the handler and the listener.
-     */
-    public boolean mayOmitExpired() {
-        return cursor.mayOmitExpired;
+    /** Polls a condition, and rethrows the failure if the subscription ends first. */
+    public void awaitUntil(BooleanSupplier isDone) throws InterruptedException {
+        while (!isDone.getAsBoolean()) {
+            if (closing.await(POLL_MILLIS, TimeUnit.MILLISECONDS) && !isDone.getAsBoolean()) {
+                join();
+                throw new UnavailableException("the client is closed");
+            }
+        }
     }
 
     public boolean hasEnded() {
@@ -207,8 +247,12 @@ public final class SubscriptionRunner extends SubscriptionTask {
     private void run() {
         @Nullable RuntimeException thrown = null;
         try {
-            for (int node = context.firstNode(); !isClosed(); node++) {
-                follow(context.node(node));
+            int first = context.firstNode();
+            for (int attempts = 0; !isClosed(); attempts++) {
+                if (attempts == context.dispatcher().addresses().size()) {
+                    started.countDown();
+                }
+                follow(context.node(first + attempts));
             }
         } catch (RuntimeException | Error e) {
             thrown = CauseChain.unchecked(e);
@@ -221,6 +265,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
         }
         state = ended(thrown);
         stop();
+        started.countDown();
         end.complete(Optional.ofNullable(thrown));
         cursor.waits.onMoved();
     }
@@ -237,6 +282,8 @@ public final class SubscriptionRunner extends SubscriptionTask {
             connection = opened.connection();
             if (!isClosed()) {
                 opened.socket().setSoTimeout(readTimeout.millis());
+                gaps.isOldNode = opened.timeMillis() == 0;
+                start(opened.timeMillis());
                 read(opened.connection(), opened.socket(), opened.partitions());
             }
         } catch (SocketTimeoutException e) {
@@ -257,6 +304,17 @@ public final class SubscriptionRunner extends SubscriptionTask {
         backOff(System.nanoTime() - startNanos);
     }
 
+    /** Fixes the start at the first connection. */
+    private void start(long serverMillis) throws IOException {
+        if (cursor.startMillis == AnchoredPositions.NOT_STARTED) {
+            if (cursor.streamCheck != null && cursor.scope.fromVersion() == 0) {
+                cursor.streamCheck.startAtGeneration();
+            }
+            cursor.startMillis = serverMillis;
+            started.countDown();
+        }
+    }
+
     private void read(RespConnection server, Socket socket, int partitionCount) throws IOException {
         verifyHistory(server);
         List<Integer> partitions = cursor.scope.partitionsOf(partitionCount);
@@ -266,7 +324,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
             throw new IOException("the subscribed partitions are unavailable");
         }
         SubscriptionConnection link =
-                new SubscriptionConnection(server, partitions, cursor, names, history);
+                new SubscriptionConnection(server, partitions, cursor, names, history, gaps);
         if (feedName == null) {
             readPushes(link, socket);
         } else {
@@ -293,7 +351,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
                         ? RUNNING
                         : waiting("unavailable partitions " + unavailable.keySet());
         PushedEventReader pushes = new PushedEventReader(link, this::reportCaughtUp);
-        pushes.subscribe(cursor.scope.partitions().isEmpty() && unavailable.isEmpty());
+        pushes.subscribe(cursor.scope.partitions().isEmpty() && unavailable.isEmpty(), checkedKey);
         while (!isClosed() && !hasPartitionReturned()) {
             if (pushes.awaitPush() && !state.equals(connected)) {
                 state = connected;
@@ -305,6 +363,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
     private void reportCaughtUp() {
         if (unavailable.isEmpty()) {
+            cursor.hasCaughtUp = true;
             onCaughtUp.accept(positions());
         }
     }

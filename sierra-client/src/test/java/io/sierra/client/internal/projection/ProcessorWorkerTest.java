@@ -10,13 +10,16 @@ import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.resp.StoredEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -103,7 +106,12 @@ class ProcessorWorkerTest {
         PartitionQueue queue = advancedQueue();
         lines.setSelections(lines.selections().afterReset(new ProcessorSelection("", Map.of())));
         lines.setNote(ProjectionReset.NOTE, lines.selections().revision());
-        queue.requireCheckpointPast(19);
+        byte[] nothing = {};
+        StoredEvent handled =
+                new StoredEvent(
+                        new UUID(0, 20), PARTITION, 20, 0, 0, "a", "Added", nothing, nothing);
+        assertThat(queue.add(handled)).isTrue();
+        queue.finish(handled);
         assertThat(lines.move(PARTITION, 10, 15)).isTrue();
         queue.close();
         worker.saveLast(List.of(queue), /* reset= */ "");
@@ -159,8 +167,7 @@ class ProcessorWorkerTest {
                     worker.open(Set.of(PARTITION), lines.selections(), new QueueMemoryLimiter());
             PartitionQueue queue = Objects.requireNonNull(queues.get(PARTITION));
             queue.skipTo(AnchoredCheckpoint.at(10));
-            worker.onTick(
-                    queues, worker.poll(), new ExpiredEventPolicy("", /* allowsExpired= */ true));
+            worker.onTick(queues, worker.poll(), entry -> Optional.empty());
 
             taskIsStoring.get(1, TimeUnit.MINUTES);
             queue.skipTo(AnchoredCheckpoint.at(20));

@@ -106,7 +106,7 @@ final class HelloCommand extends EventLoopCommand {
         session.onHello();
         RespWriter out = client.replyWriter();
         Cluster cluster = client.node().cluster();
-        out.writeMapHeader(cluster == null ? 9 : 12);
+        out.writeMapHeader(cluster == null ? 10 : 13);
         out.writeField("server", "sierradb");
         out.writeField("version", ServerFacts.WIRE_VERSION);
         out.writeField("proto", session.version().number());
@@ -117,6 +117,7 @@ final class HelloCommand extends EventLoopCommand {
         out.writeArrayHeader(0);
         out.writeField("peer_id", client.connectionServices().options().peerId());
         out.writeField("num_partitions", client.node().partitioning().partitionCount());
+        out.writeField("time", client.commands().groups().clock().millis());
         if (cluster != null) {
             out.writeField("node", cluster.nodeIndex());
             out.writeField("cluster_id", clusterIdOf(client.node()));

@@ -3,11 +3,13 @@ package io.sierra.conformance;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.sierra.client.CommandId;
 import io.sierra.client.Deletion;
 import io.sierra.client.Following;
 import io.sierra.client.Positions;
 import io.sierra.client.Processor;
 import io.sierra.client.Recorded;
+import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.Workers;
@@ -16,9 +18,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -28,7 +32,8 @@ import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** The operations of followers, workers and read models, for one request. */
-record ConsumerOperations(TypedEvents<Event> events, JsonNode request, ObjectNode result) {
+record ConsumerOperations(
+        SierraClient client, TypedEvents<Event> events, JsonNode request, ObjectNode result) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
     /** Ignores {@code names}, because a subscription selects all declared events. */
@@ -43,6 +48,8 @@ record ConsumerOperations(TypedEvents<Event> events, JsonNode request, ObjectNod
         }
         if (allowsExpired()) {
             following = following.allowExpired();
+        } else if (namesAllowedTime()) {
+            following = following.allowExpired(allowedTime());
         }
         ArrayNode received = result.putArray("events");
         AtomicReference<String> token = new AtomicReference<>("");
@@ -69,12 +76,17 @@ record ConsumerOperations(TypedEvents<Event> events, JsonNode request, ObjectNod
         }
         if (allowsExpired()) {
             workers = workers.allowExpired();
+        } else if (namesAllowedTime()) {
+            workers = workers.allowExpired(allowedTime());
         }
         ArrayNode handled = result.putArray("events");
         Set<String> awaited = ConcurrentHashMap.newKeySet();
         awaited.addAll(texts("until"));
         runUntil(
                 workers.forEach(recorded -> {
+                    if (request.path("deleteStreams").asBoolean()) {
+                        client.trimAll(recorded.stream(), new CommandId(UUID.randomUUID()));
+                    }
                     handled.add(Messages.describe(recorded));
                     awaited.remove(String.valueOf(recorded.event().value()));
                 }),
@@ -110,6 +122,9 @@ record ConsumerOperations(TypedEvents<Event> events, JsonNode request, ObjectNod
         processor = processor.only(Messages.classOf(texts("names").getFirst()));
         if (request.path("onDeletion").asBoolean()) {
             processor = processor.onDeletion(this::deleteRows);
+        }
+        if (namesAllowedTime()) {
+            return processor.allowExpired(allowedTime());
         }
         return allowsExpired() ? processor.allowExpired() : processor;
     }
@@ -162,6 +177,14 @@ record ConsumerOperations(TypedEvents<Event> events, JsonNode request, ObjectNod
 
     private boolean allowsExpired() {
         return request.path("allowExpired").asBoolean();
+    }
+
+    private boolean namesAllowedTime() {
+        return request.path("allowExpired").isTextual();
+    }
+
+    private Instant allowedTime() {
+        return Instant.parse(request.get("allowExpired").asText());
     }
 
     private String table() {

@@ -61,7 +61,7 @@ public final class Driver {
 
     private void perform(String operation, JsonNode request, ObjectNode result) {
         StreamOperations streams = new StreamOperations(client, events, request, result);
-        ConsumerOperations consumers = new ConsumerOperations(events, request, result);
+        ConsumerOperations consumers = new ConsumerOperations(client, events, request, result);
         switch (operation) {
             case "append" -> streams.append();
             case "read" -> streams.read();

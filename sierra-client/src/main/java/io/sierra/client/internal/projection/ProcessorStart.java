@@ -5,17 +5,48 @@ import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.protocol.consumer.ProcessorStateKeys;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.StringJoiner;
+import java.util.concurrent.Callable;
 
 /**
- * Creates the first checkpoints of a processor that starts from now instead of from the first
- * event, and remembers those starting positions.
+ * Stores when a processor first started, and where, if it starts from now instead of from the first
+ * event. The processor still receives the events of the trims after that time.
  */
-final class StartCheckpointInitializer {
+final class ProcessorStart {
     /** The key of the note that lists the positions in the order of their partitions. */
     static final String NOTE = ProcessorStateKeys.START;
 
-    private StartCheckpointInitializer() {}
+    private ProcessorStart() {}
+
+    /**
+     * Returns the time of the first start or the latest rebuild, which a new processor stores now.
+     * Call this before creating checkpoints, because checkpoints without a time have the start 0.
+     */
+    static long millis(CheckpointStore store, Callable<Long> serverMillis) throws Exception {
+        OptionalLong stored = store.transact(ProcessorStart::storedMillis);
+        if (stored.isPresent()) {
+            return stored.getAsLong();
+        }
+        long now = serverMillis.call();
+        return store.transact(changes -> {
+            var unused = changes.lockSelections();
+            OptionalLong ofOtherInstance = storedMillis(changes);
+            if (ofOtherInstance.isEmpty()) {
+                changes.setNote(ProcessorStateKeys.SINCE, Long.toString(now));
+            }
+            return ofOtherInstance.orElse(now);
+        });
+    }
+
+    private static OptionalLong storedMillis(CheckpointStore.Operations changes) throws Exception {
+        boolean hasCheckpoints = !changes.positions().isEmpty(); // they are stored after the time
+        String note = changes.note(ProcessorStateKeys.SINCE);
+        if (!note.isEmpty()) {
+            return OptionalLong.of(Long.parseLong(note));
+        }
+        return hasCheckpoints ? OptionalLong.of(0) : OptionalLong.empty();
+    }
 
     /** Creates checkpoints at the ends of all partitions, unless the processor has checkpoints. */
     static void createAtEnd(CheckpointStore store, ClientContext context) throws Exception {
