@@ -391,7 +391,7 @@ public final class BucketReader {
     }
 
     /** Makes a scan use the selection index, if its range or its policy selects events. */
-    EventScanner indexed(PartitionScanner scanner, long count, ScanSkipPolicy skips) {
+    PartitionScanner indexed(PartitionScanner scanner, long count, ScanSkipPolicy skips) {
         List<byte[]> names = scanner.range.selection().names();
         IndexQuery query = skips.query().withNames(names);
         SelectionIndex selections = query.matchesAll() ? null : scanner.selections();
@@ -414,7 +414,9 @@ public final class BucketReader {
     ExpiredRange findLoss(int partitionId, long first, long end) throws IOException {
         try (FrameCursor cursor = cursor()) {
             ScanRange range = ScanRange.ascending(first, end - 1);
-            return LostEventSearch.run(scannerOf(cursor, partitionId, range, end - first), device);
+            PartitionScanner scanner = scannerOf(cursor, partitionId, range, end - first);
+            ScanSkipPolicy skips = ScanSkipPolicy.of(IndexQuery.UNINDEXED);
+            return LostEventSearch.run(indexed(scanner, end - first, skips), device);
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Finds the first event in a range of a partition that was lost to corruption, as opposed to
- * expired. Skips the same expired ranges as a scan.
+ * expired. The selection index lets it skip most events.
  */
 final class LostEventSearch {
     private LostEventSearch() {}

@@ -20,6 +20,10 @@ public record IndexQuery(Set<Integer> names, Set<Integer> categories, Set<Intege
     public static final IndexQuery SERVER_TIMES =
             new IndexQuery(Set.of(IndexTerms.SERVER_TIMES), Set.of(), Set.of());
 
+    /** Skips all that the index covers, which leaves the newest events and the lost ranges. */
+    public static final IndexQuery UNINDEXED =
+            new IndexQuery(Set.of(IndexTerms.NO_EVENTS), Set.of(), Set.of());
+
     /** The events that compaction has not removed. */
     static final IndexQuery SURVIVORS =
             new IndexQuery(Set.of(IndexTerms.SURVIVORS), Set.of(), Set.of());

@@ -35,6 +35,9 @@ final class IndexTerms {
     /** The chunks that have a transaction with a time. Never stored. */
     static final int TIMED = 24;
 
+    /** A term that no event has. Never stored. */
+    static final int NO_EVENTS = 28;
+
     /** The category of a stream id without a separator. Never stored. */
     static final int NONE = 0;
 
