@@ -23,7 +23,13 @@ import org.jspecify.annotations.Nullable;
 public final class ReceiptFinder {
     private static final byte[] RECEIPT_NAME = ReceiptPayload.EVENT_NAME.getBytes(UTF_8);
     private static final byte[] ERASED_NAME = Tombstone.ERASED_NAME.getBytes(UTF_8);
-    private static final int PAGE_EVENTS = 64;
+
+    /**
+     * Pages start small for a remote replica, and grow because each one rereads its transaction.
+     */
+    private static final int FIRST_PAGE_EVENTS = 32;
+
+    private static final int MAX_PAGE_EVENTS = 1 << 20;
 
     /** After this many unrelated events, looking up the stream's next event is faster. */
     private static final int MAX_UNRELATED = 8;
@@ -127,15 +133,17 @@ public final class ReceiptFinder {
                 event = nextStoredEvent(lastVersion)) {
             selected = null;
             long next = event.sequence();
+            int count = FIRST_PAGE_EVENTS;
             try {
                 do {
                     next =
                             reader.scanPartition(
                                     partitionId,
                                     withTrimmed(next, Long.MAX_VALUE),
-                                    PAGE_EVENTS,
+                                    count,
                                     watermark,
                                     this::visit);
+                    count = Math.min(4 * count, MAX_PAGE_EVENTS);
                 } while (next != ScanRange.NO_MORE && goesOn());
             } catch (CorruptSegmentException _) {
                 // Only other transactions follow, because a transaction is stored in one frame.
