@@ -55,6 +55,11 @@ class StartupValidationTest extends AbstractStarterTest {
         void two(ShopEvent event) {}
     }
 
+    static class InvalidTime {
+        @Reaction(name = "a", allowExpiredUntil = "yesterday")
+        void on(ShopEvent event) {}
+    }
+
     static class TwoParameters {
         @Projection(name = "a", tables = "t")
         void on(ShopEvent event, String stream) {}
@@ -150,6 +155,7 @@ class StartupValidationTest extends AbstractStarterTest {
                         UntypedParameter.class,
                         "does not declare its event type",
                         "Recorded<OrderEvent>"),
+                arguments(InvalidTime.class, "invalid allowExpiredUntil", "Set a time"),
                 arguments(ReturnsFuture.class, "returns a value", "void"),
                 arguments(AsyncHandler.class, "is @Async", "Remove"),
                 arguments(RequiresNewTransaction.class, "its own propagation", "Remove"),

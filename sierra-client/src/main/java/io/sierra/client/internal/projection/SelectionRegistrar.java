@@ -3,7 +3,6 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.MissedEvents;
 import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
-import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.internal.subscription.ClientContext;
@@ -80,14 +79,14 @@ public final class SelectionRegistrar {
         if (timeRequest == null || timeRequest.isCompletedExceptionally()) {
             timeRequest = context.serverMillis();
         }
-        if (startsFromNow || context.dispatcher().hasConnected()) {
-            return context.dispatcher().await(timeRequest);
-        }
         try {
-            return timeRequest.get(CONNECT_MILLIS, TimeUnit.MILLISECONDS);
+            if (!startsFromNow && !context.dispatcher().hasConnected()) {
+                return timeRequest.get(CONNECT_MILLIS, TimeUnit.MILLISECONDS);
+            }
         } catch (ExecutionException | TimeoutException e) {
-            throw new UnavailableException("no node has responded yet");
+            var unused = context.dispatcher().partitions(); // throws if no node has responded
         }
+        return context.dispatcher().await(timeRequest);
     }
 
     /** Creates the checkpoints of a processor that starts from now, unless it has checkpoints. */
