@@ -154,7 +154,7 @@ class SubscriptionGapsTest {
     }
 
     @Test
-    void severalPrefixes_selectOnlyTheNamedInternalStreams() throws IOException {
+    void severalPrefixes_selectNoInternalStreamThatTheyDoNotName() throws IOException {
         call("EAPPEND a-1 E");
         call("EAPPEND b-1 E");
         call("EAPPEND c-1 E");
@@ -182,6 +182,39 @@ class SubscriptionGapsTest {
 
         assertThat(failed.streams()).containsExactly("cart-1");
         assertThat(failed.error()).contains("'cart-2'");
+    }
+
+    @Test
+    @SystemTest
+    void nodeWithoutAReplica_deliversAndChecksAlike(@TempDir Path home) throws Exception {
+        try (RealCluster cluster = new RealCluster(home, 2, 1)) {
+            cluster.startAll();
+            for (int node = 0; node < 2; node++) {
+                client.close();
+                client = withPushes(cluster.connect(node));
+                if (node == 0) {
+                    RealCluster.awaitValue(
+                            "all nodes have confirmed their protocol",
+                            () ->
+                                    call("EFEED SINCE FIRST DRYRUN")
+                                            .get("token")
+                                            .text()
+                                            .contains("@"),
+                            true);
+                    appendAndDelete("other-{a}");
+                    call("EAPPEND cart-1{a} E");
+                    appendAndDelete("cart-2{a}");
+                    call("EAPPEND other-{a} E");
+                }
+                String command = "EPSUB * FROM 0 WITH CAUGHTUP STREAMPREFIX cart- COMPLETE";
+
+                assertThat(run(cluster.connect(node), command + " SINCE 0"))
+                        .isEqualTo(new Outcome(List.of("cart-1{a}", "cart-2{a}"), ""));
+                Outcome failed = run(cluster.connect(node), command);
+                assertThat(failed.streams()).containsExactly("cart-1{a}");
+                assertThat(failed.error()).contains("'cart-2{a}'");
+            }
+        }
     }
 
     @Test
@@ -233,6 +266,7 @@ class SubscriptionGapsTest {
     }
 
     @Test
+    @SystemTest
     void retry_deliversADeletedEvent_andFailsOnceItIsGone() throws IOException {
         try (RespClient member = connect()) {
             String id = subscribe(member, "EPSUB * FROM 0 WITH NAMES 1 E GROUP g");
@@ -258,7 +292,11 @@ class SubscriptionGapsTest {
     }
 
     private Outcome run(String command) throws IOException {
-        try (RespClient subscriber = connect()) {
+        return run(server.connect(), command);
+    }
+
+    private Outcome run(RespClient connection, String command) throws IOException {
+        try (RespClient subscriber = withPushes(connection)) {
             String id = subscribe(subscriber, command);
             Outcome outcome = read(subscriber, id);
             client.call("EUNSUB", id);
@@ -319,9 +357,12 @@ class SubscriptionGapsTest {
     }
 
     private RespClient connect() throws IOException {
-        RespClient connected = server.connect();
-        connected.call("HELLO", "3");
-        return connected;
+        return withPushes(server.connect());
+    }
+
+    private static RespClient withPushes(RespClient connection) throws IOException {
+        connection.call("HELLO", "3");
+        return connection;
     }
 
     private RespReply call(String command) throws IOException {

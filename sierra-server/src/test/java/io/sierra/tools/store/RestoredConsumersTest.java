@@ -228,6 +228,31 @@ final class RestoredConsumersTest {
                 });
     }
 
+    @Test
+    void completeSubscription_findsNoGapAtTheJump() throws IOException {
+        restore(backUpAndDiscardEvents(), "new");
+        serve(
+                "new",
+                (client, _) -> {
+                    appendToPartitionZero(client, 2);
+                    call(
+                            client,
+                            "EPSUB",
+                            "*",
+                            "FROM",
+                            0,
+                            "WITH",
+                            "CAUGHTUP",
+                            "COMPLETE",
+                            "HISTORY");
+                    List<RespReply> push = RespReply.read(client).elements();
+                    while (List.of("subscribe", "message").contains(push.getFirst().text())) {
+                        push = RespReply.read(client).elements();
+                    }
+                    assertThat(push.getFirst().text()).as("%s", push).isEqualTo("caughtup");
+                });
+    }
+
     private static List<String> drainGroup(RespClient client) throws IOException {
         RespReply page = call(client, "EFEED", "GROUP", "g", "w", "BLOCK", 30_000, "COMPLETE");
         assertThat(page.get("expired").bool()).isFalse();

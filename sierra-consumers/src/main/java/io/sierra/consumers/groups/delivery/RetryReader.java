@@ -1,6 +1,8 @@
 package io.sierra.consumers.groups.delivery;
 
 import io.sierra.cluster.Node;
+import io.sierra.consumers.gaps.CompletenessGuard;
+import io.sierra.consumers.gaps.SequenceRange;
 import io.sierra.consumers.groups.state.FailedStream;
 import io.sierra.consumers.groups.state.FailedStream.State;
 import io.sierra.consumers.groups.state.FailedStreams;
@@ -8,6 +10,7 @@ import io.sierra.consumers.groups.state.RetriedEvent;
 import io.sierra.consumers.groups.state.RetryPositionFinder;
 import io.sierra.consumers.groups.state.StreamRetryProgress;
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -56,6 +59,14 @@ public final class RetryReader {
             List<PossibleGap> possibleGaps) {
         public static final Batch EMPTY =
                 new Batch(List.of(), List.of(), false, false, false, List.of());
+
+        /** Rejects the command if the batch passes an event that the group must not miss. */
+        public void requireNoGap(CompletenessGuard guard) throws IOException {
+            for (PossibleGap gap : possibleGaps) {
+                SequenceRange range = new SequenceRange(gap.first, gap.end);
+                guard.checkRetry(gap.partitionId, StreamId.of(gap.stream), range).throwIfGap();
+            }
+        }
 
         /** Returns the number of failed events, without the later events of their streams. */
         public int failedEventCount() {

@@ -18,7 +18,6 @@ import io.sierra.consumers.feed.PollingMember;
 import io.sierra.consumers.feed.PollingMember.Poller;
 import io.sierra.consumers.feed.PrefetchedPage;
 import io.sierra.consumers.gaps.CompletenessGuard;
-import io.sierra.consumers.gaps.SequenceRange;
 import io.sierra.consumers.groups.GroupException;
 import io.sierra.consumers.groups.GroupManager;
 import io.sierra.consumers.groups.delivery.AbstractGroupMember;
@@ -32,7 +31,6 @@ import io.sierra.consumers.monitoring.FeedConsumerRegistry.MemberKey;
 import io.sierra.consumers.monitoring.FeedConsumerStatus;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
@@ -245,13 +243,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         retries = released.mergeWithRetries(retries, page.token().next());
         CompletenessGuard guard = guardOf(reader, assignment);
         if (guard != null) {
-            for (RetryReader.PossibleGap gap : retries.possibleGaps()) {
-                guard.checkRetry(
-                                gap.partitionId(),
-                                StreamId.of(gap.stream()),
-                                new SequenceRange(gap.first(), gap.end()))
-                        .throwIfGap();
-            }
+            retries.requireNoGap(guard);
         }
         if (events.isEmpty()) {
             merger.throwIfStoppedAtGap();

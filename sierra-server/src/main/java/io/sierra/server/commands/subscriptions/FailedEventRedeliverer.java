@@ -1,9 +1,7 @@
 package io.sierra.server.commands.subscriptions;
 
 import io.sierra.cluster.remote.NodeReader;
-import io.sierra.consumers.gaps.CompletenessGuard;
 import io.sierra.consumers.gaps.GapCheck;
-import io.sierra.consumers.gaps.SequenceRange;
 import io.sierra.consumers.groups.delivery.AbstractGroupMember;
 import io.sierra.consumers.groups.delivery.InFlightTracker;
 import io.sierra.consumers.groups.delivery.RetryQuota;
@@ -12,7 +10,6 @@ import io.sierra.consumers.groups.state.RetriedEvent;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.GapSettings;
 import io.sierra.consumers.subscription.Subscriber;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -125,14 +122,7 @@ final class FailedEventRedeliverer {
     private void requireNoGap(RetryReader.Batch batch) throws IOException {
         GapCheck check = gaps.check();
         if (check != null && !batch.possibleGaps().isEmpty()) {
-            CompletenessGuard guard = check.newGuard(reader());
-            for (RetryReader.PossibleGap gap : batch.possibleGaps()) {
-                guard.checkRetry(
-                                gap.partitionId(),
-                                StreamId.of(gap.stream()),
-                                new SequenceRange(gap.first(), gap.end()))
-                        .throwIfGap();
-            }
+            batch.requireNoGap(check.newGuard(reader()));
         }
     }
 
