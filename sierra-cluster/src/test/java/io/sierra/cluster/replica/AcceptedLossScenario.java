@@ -15,8 +15,6 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FrameLayout;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.HistoryIdFile;
-import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
@@ -220,11 +218,6 @@ final class AcceptedLossScenario {
                 if (view.conflict() != null || !plan.lost().isEmpty()) {
                     throw violation("node %d has %s and %s", copy.index(), view, plan.lost());
                 }
-            }
-            EventReader reader = Objects.requireNonNull(copy.process()).store().reader();
-            ExpiredRange loss = reader.findLoss(partitionId, 0, reader.watermark(partitionId));
-            if (loss.lostSequence() != ExpiredRange.NONE && loss.lostMillis() == 0) {
-                throw violation("node %d does not know the time of %s", copy.index(), loss);
             }
         }
     }

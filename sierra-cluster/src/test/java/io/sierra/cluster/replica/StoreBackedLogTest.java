@@ -206,6 +206,21 @@ final class StoreBackedLogTest {
     }
 
     @Test
+    void lostRun_isDatedWhenItArrives() throws IOException {
+        try (ManuallySteppedReplica replica = open()) {
+            BucketStore bucket = bucketOf(replica);
+            StoreBackedLog log = logWithEvents(bucket, 0);
+            nowMillis += HOUR;
+
+            assertThat(log.write(1, List.of(lost(2, 7)))).isOne();
+            append(bucket, log, PERSON.defaultPartitionKey(), PERSON, new byte[1]);
+
+            assertThat(replica.store().engine().reader().findLoss(0, 0, 2).lostMillis())
+                    .isEqualTo(nowMillis);
+        }
+    }
+
+    @Test
     void lostRunWithGuessedEnd_isRejectedByAReplicaWithItsEvents() throws IOException {
         try (ManuallySteppedReplica replica = open()) {
             StoreBackedLog log = logWithEvents(bucketOf(replica), 2);

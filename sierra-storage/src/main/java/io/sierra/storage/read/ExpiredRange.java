@@ -24,7 +24,8 @@ import java.util.function.BooleanSupplier;
  * @param lastVersions the last version of each stream whose last event in the range has expired and
  *     may have no successor, sorted by sequence
  * @param lostMillis from {@link EventReader#findLoss}: a time by which the loss at {@code
- *     lostSequence} had been accepted; 0 if unknown
+ *     lostSequence} had been accepted. It can be earlier, or 0, if release 0.11.0 has replicated
+ *     the loss
  */
 public record ExpiredRange(
         long endSequence, long lostSequence, List<LastVersion> lastVersions, long lostMillis) {

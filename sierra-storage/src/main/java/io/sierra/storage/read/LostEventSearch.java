@@ -38,13 +38,18 @@ final class LostEventSearch {
                 scanner.isInRange() ? scanner.number() : end, lost, List.of(), lostMillis);
     }
 
-    /** A repair records its time in the segment's header, and replication in a file. */
+    /**
+     * A repair records its time in the segment's header, and replication in a file. A header that a
+     * later repair has rebuilt has only the time of that repair, as its creation time.
+     */
     private static long timeOfLoss(FrameReader marker, Device device) throws IOException {
         try (DeviceFile file = device.openForReading(marker.segment().dataFile())) {
-            long repairedNanos = SegmentHeader.read(file, marker.segment()).lossAcceptedNanos();
-            return Math.max(
-                    TimeUnit.NANOSECONDS.toMillis(repairedNanos),
-                    GapMarkerFile.readMillis(device, marker.partitionId()));
+            SegmentHeader header = SegmentHeader.read(file, marker.segment());
+            long recorded =
+                    Math.max(
+                            TimeUnit.NANOSECONDS.toMillis(header.lossAcceptedNanos()),
+                            GapMarkerFile.readMillis(device, marker.partitionId()));
+            return recorded > 0 ? recorded : TimeUnit.NANOSECONDS.toMillis(header.createdAtNanos());
         }
     }
 
