@@ -92,9 +92,13 @@ final class InMemoryConsumerView {
 
     boolean isHidden(InMemoryEvent event) {
         Trim trim = store.deletions.trimAt(event.partition(), event.sequence());
-        return trim != null
-                && (trim.millis() < startMillis()
-                        || !SystemEventClassifier.countsIfExpired(event.stream()));
+        return trim != null && (trim.millis() < startMillis() || isDisposable(event));
+    }
+
+    /** The trims of these streams are hidden from every consumer, and are no gap. */
+    private static boolean isDisposable(InMemoryEvent event) {
+        return event.stream().startsWith("$")
+                || !SystemEventClassifier.countsIfExpired(event.stream());
     }
 
     /** A read model that accepts the gaps up to shortly before its start starts at that time. */
@@ -134,7 +138,7 @@ final class InMemoryConsumerView {
                 && prefixes.match(event.stream())
                 && selects(event.originalName())
                 && (checkedKey == null || checkedKey.equals(event.key()))
-                && SystemEventClassifier.countsIfExpired(event.stream());
+                && !isDisposable(event);
     }
 
     private boolean isMissingTrim(InMemoryEvent event) {

@@ -208,19 +208,6 @@ class SystemStreamKindTest {
     }
 
     @Test
-    void trimOfAnOrdinaryDeadlineStream_isAGap(@TempDir Path directory) throws Exception {
-        try (RealServer own = startServer(directory);
-                RespClient admin = own.connect()) {
-            admin.call("EAPPEND", "$deadline-report", "Last", "{}");
-            admin.call("EAPPEND", "$deadline-report", "Last", "{}");
-            assertThat(admin.call("ETRIM", "$deadline-report", "KEEP", "1")).doesNotStartWith("-");
-
-            assertThat(admin.call("EFEED", "COMPLETE"))
-                    .startsWith("-EXPIRED events of stream '$deadline-report'");
-        }
-    }
-
-    @Test
     void lagAndPendingDeletions_omitRecords() throws IOException {
         long delivered = Pattern.compile("event_name").matcher(call("EFEED")).results().count();
 

@@ -35,11 +35,6 @@ public final class SystemEventClassifier {
         return isApplicationStream(stream) && !isReceiptStream(stream);
     }
 
-    /** Returns true for a receipt under the prefix of receipts, even an erased one. */
-    public static boolean isReceipt(StoredEvent event) {
-        return isReceiptStream(event.stream()) && event.originalName().equals(RECEIPT_NAME);
-    }
-
     /** Returns true for a snapshot, even an erased one. */
     public static boolean isSnapshot(StoredEvent event) {
         return SnapshotStreams.isSnapshot(event.stream(), event.originalName());
