@@ -115,6 +115,12 @@
           <artifactId>sierra-storage</artifactId>
           <type>test-jar</type>
         </dependency>
+        <dependency>
+          <!-- For the read model of the simulated year. -->
+          <groupId>com.h2database</groupId>
+          <artifactId>h2</artifactId>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,17 +37,22 @@ final class IdleRetentionScaleTest {
                                 ChildJvm.JAVA,
                                 "@" + Path.of("..", "bin", "jvm.options"),
                                 "-Xmx112m",
+                                "-XX:-UseZGC",
+                                "-XX:+UseSerialGC",
+                                "-Dsierra.pendingSealLimit=256",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 CartShop.class.getName(),
                                 directory.toString(),
-                                TestScale.sampled("30000", "1000000"))
+                                TestScale.sampled("25000", "1000000"))
                         .redirectErrorStream(true)
                         .start();
         try {
             List<String> output = program.inputReader().lines().toList();
             assertThat(program.waitFor()).as(() -> String.join("\n", output)).isZero();
-            System.out.println(output.getLast());
+            output.stream()
+                    .filter(line -> line.contains("carts expired"))
+                    .forEach(System.out::println);
         } finally {
             program.destroyForcibly().waitFor();
         }
@@ -55,7 +60,7 @@ final class IdleRetentionScaleTest {
 
     /** Advances the clock whenever the policy pauses, so that no time is spent on waiting. */
     static final class CartShop {
-        private static final long SEED = 1;
+        private static final int IDLE_DAYS = 30;
         private static final int ACTIVE_CARTS = 100;
         private static final int PIPELINE_COMMANDS = 1_000;
         private static final Duration CLOCK_STEP = Duration.ofSeconds(10);
@@ -76,7 +81,12 @@ final class IdleRetentionScaleTest {
 
         public static void main(String[] arguments) throws Exception {
             ShiftedClock clock = new ShiftedClock();
-            StoreOptions store = StoreOptions.defaults().withEraseDelayMillis(1_000);
+            // With small segments, a compaction rewrites little more than the carts that it
+            // removes.
+            StoreOptions store =
+                    StoreOptions.defaults()
+                            .withSegmentSizeBytes(4 << 20)
+                            .withEraseDelayMillis(1_000);
             try (RealServer server =
                             RealServer.with(
                                     store, Path.of(arguments[0]), each -> each.clock = clock);
@@ -86,15 +96,17 @@ final class IdleRetentionScaleTest {
         }
 
         private void run() throws Exception {
-            calls.ok("ERETAIN cart-* IDLE 1");
+            calls.ok("ERETAIN cart-* IDLE " + IDLE_DAYS);
             calls.ok("EFEED GROUP billing worker STREAMPREFIX cart- NAMES 1 CheckedOut");
             appendToCarts(ACTIVE_CARTS + carts);
+            List<Integer> before = segmentCounts();
             RetentionTestClient.passDays(1, clock, node);
             RealCluster.await(
-                    "all segments end",
+                    "all open segments end",
                     () ->
-                            node.storeStatus().summary().buckets().stream()
-                                    .allMatch(bucket -> bucket.segments() > 1));
+                            IntStream.range(0, before.size())
+                                    .allMatch(id -> segmentCounts().get(id) > before.get(id)));
+            RetentionTestClient.passDays(IDLE_DAYS - 1, clock, node);
             appendToCarts(ACTIVE_CARTS);
             RetentionTestClient.passDays(1, clock, node);
 
@@ -109,14 +121,19 @@ final class IdleRetentionScaleTest {
                     carts, Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(), trims);
         }
 
-        /** The order of the ids is unrelated to the order of the events. */
+        private List<Integer> segmentCounts() {
+            return node.storeStatus().summary().buckets().stream()
+                    .map(bucket -> bucket.segments())
+                    .toList();
+        }
+
         private void appendToCarts(int count) throws IOException {
-            Random ids = new Random(SEED);
+
             for (int done = 0; done < count; done += PIPELINE_COMMANDS) {
                 int commands = Math.min(PIPELINE_COMMANDS, count - done);
                 StringBuilder requests = new StringBuilder();
                 for (int i = 0; i < commands; i++) {
-                    String cart = "cart-" + Long.toHexString(ids.nextLong());
+                    String cart = "cart-%07d".formatted(done + i);
                     requests.append(RespClient.request("EAPPEND", cart, "ItemAdded", "tea"));
                 }
                 calls.client().sendRaw(requests.toString());

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import static io.sierra.server.testing.RealCluster.await;
 import static java.util.Objects.requireNonNull;

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.age.ClockJumpDetector;

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,6 +18,9 @@ final class Consumers {
     private static final int OVERDUE_DAYS = 3;
 
     private static final int DAILY_GROUPS = 3;
+
+    /** {@code shipping}, and the group of the {@link CartWorker}. */
+    private static final int PERMANENT_GROUPS = 2;
 
     private final Plan plan;
     private final ShopModel model;
@@ -74,7 +77,8 @@ final class Consumers {
     }
 
     private void addGroups(Connection store, int day, int number) throws IOException {
-        String poll = "EFEED GROUP " + Shop.id("report", day, number) + " worker";
+        String poll =
+                "EFEED GROUP " + Shop.id("report", day, number) + " worker STREAMPREFIX order-";
         store.call(poll + " FROM LATEST");
         store.call(poll + " LEAVE");
         String job = Shop.id("job", day, number);
@@ -105,7 +109,7 @@ final class Consumers {
 
     /** Sends what monitoring and the console send, and checks that only live groups are listed. */
     void list(Connection store) throws IOException {
-        assertThat(store.call("ESUBS GROUPS").elements()).hasSize(DAILY_GROUPS + 1);
+        assertThat(store.call("ESUBS GROUPS").elements()).hasSize(DAILY_GROUPS + PERMANENT_GROUPS);
         assertThat(store.call("ESUBS WORKERS").elements()).hasSize(DAILY_GROUPS);
         assertThat(store.call("ESTREAMS PREFIX order-").get("streams").elements()).isNotEmpty();
         store.call("ECOUNT PREFIX order-");

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -45,6 +45,7 @@ final class Shop {
     void setPolicies(Connection store) throws IOException {
         store.call("ERETAIN order-* DAYS " + plan.monthDays());
         store.call("ERETAIN receipt-* DAYS " + plan.weekDays());
+        store.call("ERETAIN cart-* IDLE " + plan.idleDays());
         store.call("ERETAIN sensor-* EVENTS " + ShopModel.SENSOR_EVENTS);
     }
 
@@ -58,10 +59,7 @@ final class Shop {
         for (int i = 0; i < READINGS_PER_SENSOR; i++) {
             append(store, sensors, "Measured");
         }
-        append(store, cartsOf(day), "CartOpened");
-        append(store, cartsOf(day), "ItemAdded");
         if (day > 1) {
-            deleteCarts(store, day - 1);
             eraseOrders(store, day);
         }
     }
@@ -81,16 +79,6 @@ final class Shop {
         append(store, orders.subList(UNPAID_ORDERS, plan.orders()), "OrderPaid");
         append(store, orders.subList(UNPAID_ORDERS, plan.orders()), "OrderShipped");
         orders.subList(0, UNPAID_ORDERS).forEach(order -> model.append(order, "PaymentExpired"));
-    }
-
-    private List<String> cartsOf(int day) {
-        return ids("cart", day, 0, plan.orders() / 6);
-    }
-
-    private void deleteCarts(Connection store, int day) throws IOException {
-        List<String> carts = cartsOf(day);
-        store.pipeline(carts.stream().map(cart -> "ETRIM " + cart + " ALL").toList());
-        carts.forEach(model::delete);
     }
 
     /** Erases a few orders that are half as old as their policy allows. */
@@ -114,7 +102,7 @@ final class Shop {
         }
     }
 
-    private void append(Connection store, List<String> streams, String name) throws IOException {
+    void append(Connection store, List<String> streams, String name) throws IOException {
         List<String> commands = new ArrayList<>();
         for (String stream : streams) {
             long version = model.append(stream, name);

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 /**
  * The calendar and the size of a run. Days are numbered from 1. A short run has short months, and
@@ -37,6 +37,14 @@ record Plan(int days, int months, int baselineMonth, int orders, int repetitions
         return monthDays() / 4;
     }
 
+    int idleDays() {
+        return monthDays() / 2;
+    }
+
+    int monthOf(int day) {
+        return Math.ceilDiv(day * months, days);
+    }
+
     int lastDayOf(int month) {
         return month * days / months;
     }
@@ -46,7 +54,7 @@ record Plan(int days, int months, int baselineMonth, int orders, int repetitions
     }
 
     boolean endsMonth(int day) {
-        return day == lastDayOf(Math.ceilDiv(day * months, days));
+        return day == lastDayOf(monthOf(day));
     }
 
     /** Returns the number of days up to a compared day over which daily costs are averaged. */

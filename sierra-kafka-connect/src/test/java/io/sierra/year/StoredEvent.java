@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import io.sierra.server.testing.RespReply;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,8 +17,8 @@ final class ShopModel {
     /** An {@code EVENTS} policy trims a stream that exceeds its limit by a quarter. */
     private static final int MAX_SENSOR_EVENTS = SENSOR_EVENTS * 5 / 4 - 1;
 
-    /** A {@code DAYS} policy may be this late. */
-    private static final int TOLERANCE_DAYS = 2;
+    /** A {@code DAYS} or {@code IDLE} policy may be this late. */
+    static final int TOLERANCE_DAYS = 2;
 
     private static final int NEVER = Integer.MAX_VALUE / 2;
     private static final String ERASED = "$erased";
@@ -63,11 +63,28 @@ final class ShopModel {
         if (id.startsWith("order-")) {
             return plan.monthDays();
         }
+        if (id.startsWith(CartEvent.PREFIX)) {
+            return plan.idleDays();
+        }
         return id.startsWith("receipt-") ? plan.weekDays() : NEVER;
     }
 
     void erase(String id) {
         get(id).names.replaceAll(_ -> ERASED);
+    }
+
+    void eraseFirstEvent(String id) {
+        get(id).names.set(0, ERASED);
+    }
+
+    long lastVersion(String id) {
+        return get(id).nextVersion - 1;
+    }
+
+    /** Begins the next generation of a stream that has been deleted. */
+    void reopen(String id, long firstVersion) {
+        streams.put(id, new Stream());
+        get(id).nextVersion = firstVersion;
     }
 
     void delete(String id) {
@@ -101,8 +118,11 @@ final class ShopModel {
     }
 
     private void verify(String id, Stream stream, List<StoredEvent> events) {
-        int required =
-                elapsedDays >= stream.expiryDay ? 0 : Math.min(stream.names.size(), SENSOR_EVENTS);
+        // An IDLE policy removes all events of a cart or none.
+        boolean mayExpire =
+                elapsedDays >= stream.expiryDay
+                        && (events.isEmpty() || !id.startsWith(CartEvent.PREFIX));
+        int required = mayExpire ? 0 : Math.min(stream.names.size(), SENSOR_EVENTS);
         assertThat(events)
                 .as("%s after %d days", id, elapsedDays)
                 .hasSizeBetween(required, stream.names.size());

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 /** A quantity that the scenario measures, for all three nodes together. */
 enum Metric {

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,7 @@ import io.sierra.server.testing.RealServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -40,11 +41,12 @@ final class YearScenario implements AutoCloseable {
     private final ShopModel model;
     private final Shop shop;
     private final Consumers consumers;
+    private final CartApplication carts;
 
     /** The costs of the most recent days. */
     private final Map<Subject, List<Figures>> dailyCosts = new EnumMap<>(Subject.class);
 
-    private YearScenario(Path directory, Plan plan) throws IOException {
+    private YearScenario(Path directory, Plan plan) throws IOException, SQLException {
         this.plan = plan;
         clock = new SteppedClock(Duration.ofDays(2L * plan.days()));
         cluster = new YearCluster(directory, clock, meter);
@@ -52,6 +54,7 @@ final class YearScenario implements AutoCloseable {
         model = new ShopModel(plan);
         shop = new Shop(plan, model, clock);
         consumers = new Consumers(plan, model);
+        carts = new CartApplication(plan, shop, model);
     }
 
     /** Throws an {@link AssertionError} if a node or a restored store has wrong data. */
@@ -91,6 +94,8 @@ final class YearScenario implements AutoCloseable {
     private void live(Connection store, int day) throws Exception {
         note(Subject.APPENDS, meter.settledCostOf(() -> shop.trade(store, day)));
         note(Subject.GROUPS, meter.costOf(() -> consumers.consume(store, day)));
+        // Not compared, because the cost includes the threads of the clients.
+        var _ = meter.settledCostOf(() -> carts.run(cluster.address(), store, day));
         Figures morningBackup = meter.costOf(() -> backup.advance(cluster.address()));
         note(
                 Subject.UPKEEP,
@@ -232,7 +237,8 @@ final class YearScenario implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws SQLException {
         cluster.close();
+        carts.close();
     }
 }

@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;

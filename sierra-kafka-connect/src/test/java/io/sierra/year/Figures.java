@@ -1,4 +1,4 @@
-package io.sierra.server.year;
+package io.sierra.year;
 
 import java.util.EnumMap;
 import java.util.List;
