@@ -5,6 +5,7 @@ import static io.sierra.storage.read.EventFieldCopier.streamIdOf;
 import io.sierra.cluster.Node;
 import io.sierra.consumers.groups.state.FailedStream;
 import io.sierra.consumers.groups.state.FailedStream.State;
+import io.sierra.consumers.groups.state.GroupMember;
 import io.sierra.consumers.groups.state.GroupPartitionState;
 import io.sierra.protocol.event.SubMillisecondTimestamp;
 import io.sierra.protocol.id.SystemStreamKind;
@@ -39,6 +40,9 @@ final class BacklogAgeChecker {
     /** The most events that one search reads. */
     private static final int MAX_SEARCHED_EVENTS = 1_000;
 
+    /** The clients work on one page for up to five seconds, however short the delay is. */
+    private static final long MIN_STUCK_MILLIS = 10_000;
+
     private final Node node;
     private final ConsumerClock clock;
 
@@ -61,6 +65,16 @@ final class BacklogAgeChecker {
     /** Returns how late an old backlog may be noticed. */
     long precisionMillis() {
         return limitMillis() / RECORDS;
+    }
+
+    /**
+     * Returns true if a member has acknowledged nothing for as long as it takes a backlog to become
+     * old. It is then not working through its events in flight, but still handling the first.
+     */
+    boolean isStuck(GroupMember member) {
+        GroupMember.Wait wait = member.currentAckWait();
+        return wait != null
+                && clock.millis() - wait.sinceMillis() >= Math.max(limitMillis(), MIN_STUCK_MILLIS);
     }
 
     /** Call often. Never blocks. */

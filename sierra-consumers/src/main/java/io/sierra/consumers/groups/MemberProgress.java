@@ -9,7 +9,8 @@ import io.sierra.cluster.routing.MessageWriter;
  * the {@link Question}.
  *
  * @param checkpoint the owner has acknowledged the events before this sequence; 0 on other nodes
- * @param inFlightEnd the exclusive end of the events in flight, apart from retries; 0 if none
+ * @param inFlightEnd the exclusive end of the events that are being handled, apart from retries; 0
+ *     if none
  * @param holdsStream true if a member holds the stream, or has one of its retries in flight
  * @param hasAcknowledged true if a member has acknowledged any event, which ends a filter's trial
  * @param isBehind true if the members' backlog is old; see {@link BacklogAgeChecker}

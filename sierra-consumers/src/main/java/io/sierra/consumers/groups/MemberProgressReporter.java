@@ -47,7 +47,7 @@ final class MemberProgressReporter {
                     isCheckDue
                             && !progress.isBehind()
                             && backlogs.isOld(current.state, member.id(), checkpoints);
-            progress = progress.and(progressOf(member, question, checkpoints, isBehind));
+            progress = progress.and(progressOf(member, question, checkpoints, isBehind, backlogs));
         }
         if (isCheckDue && !progress.isBehind()) {
             lastCheck = new PassedCheck(question.generation(), nowMillis);
@@ -59,7 +59,8 @@ final class MemberProgressReporter {
             GroupMember member,
             MemberProgress.Question question,
             Map<Integer, Long> checkpoints,
-            boolean isBehind) {
+            boolean isBehind,
+            BacklogAgeChecker backlogs) {
         int id = question.partitionId();
         long generation = question.generation();
         boolean hasRetry =
@@ -68,9 +69,13 @@ final class MemberProgressReporter {
                         .anyMatch(each ->
                                 each.partitionId() == id
                                         && each.stream().equals(question.stream()));
+        long inFlightEnd =
+                backlogs.isStuck(member)
+                        ? member.firstUnacknowledgedEnd(id)
+                        : member.unacknowledgedEvents(generation).ends().getOrDefault(id, 0L);
         return new MemberProgress(
                 checkpoints.getOrDefault(id, 0L),
-                member.unacknowledgedEvents(generation).ends().getOrDefault(id, 0L),
+                inFlightEnd,
                 hasRetry || member.holdRequest().heldStreamsOf(id).contains(question.stream()),
                 member.hasAcknowledged(generation),
                 isBehind);

@@ -275,6 +275,11 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
+        public long firstUnacknowledgedEnd(int partitionId) {
+            return 0;
+        }
+
+        @Override
         public UUID id() {
             return id;
         }

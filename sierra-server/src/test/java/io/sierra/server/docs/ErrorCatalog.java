@@ -86,7 +86,7 @@ final class ErrorCatalog {
                             "A general error, as in Redis.",
                             NO,
                             """
-                            Typical causes are an unknown command, a wrong number of arguments, a syntax error in a Redis command, and a `HELLO` that changes the protocol version while the connection has subscriptions.
+                            Typical causes are an unknown command, a wrong number of arguments, a syntax error in a Redis command, and a `HELLO` that changes the protocol version while the connection has subscriptions. After `EERASE`, it can mean that [receipts remain](commands/eerase.md#receipts).
 
                             After `ERR Protocol error` and `ERR max number of clients reached`, the server closes the connection.
                             You can retry later if the server reports too many clients or too many failed logins.
@@ -102,11 +102,11 @@ final class ErrorCatalog {
                             """),
                     new Code(
                             "EXPIRED",
-                            "`EFEED` with `COMPLETE` would skip expired or lost events.",
+                            "A consumer would miss expired, lost or erased events.",
                             NO,
                             """
-                            The message names the stream or prefix, or the partition of lost events. The poll's `ACK` and `REJECT` still apply.
-                            To accept the gap, poll without `COMPLETE`, or reset the group. See [Complete polls](feed.md#complete-polls).
+                            The message names the stream or prefix, or the partition of lost events. A poll's `ACK` and `REJECT` still apply, and a subscription ends with an `error` push.
+                            To accept the gap, pass the `ALLOWEXPIRED` time in the message. See [Complete polls](feed.md#complete-polls).
                             """),
                     new Code(
                             "IDCONFLICT",
@@ -191,8 +191,7 @@ final class ErrorCatalog {
                             """),
                     new Code(
                             "UNACKED",
-                            "A consumer group has yet to acknowledge an event that a trim would"
-                                    + " remove.",
+                            "A consumer group could miss an event that a trim would remove.",
                             "Once the group has caught up",
                             """
                             Nothing was removed. See [Consumers and deleted events](../concepts/deleting-events.md#consumers-and-deleted-events).

@@ -300,6 +300,11 @@ public abstract class AbstractGroupMember implements GroupMember {
     }
 
     @Override
+    public long firstUnacknowledgedEnd(int partitionId) {
+        return tracker.firstUnacknowledgedEnd(partitionId);
+    }
+
+    @Override
     public boolean hasAcknowledged(long generation) {
         Snapshot now = tracker.currentState();
         return now.generation() == generation && now.hasAcknowledged();

@@ -570,6 +570,15 @@ public final class InFlightTracker {
                 ends, unacknowledged.size() == 1 && retries.isIdle() ? lastEvent() : null);
     }
 
+    /** Returns the sequence after the first event in flight if it is in a partition, or else 0. */
+    public synchronized long firstUnacknowledgedEnd(int partitionId) {
+        if (unacknowledged.isEmpty() || retries.at(acknowledgedEnd()) != null) {
+            return 0;
+        }
+        long event = unacknowledged.peekLong();
+        return partitionOf(event).id == partitionId ? sequenceOf(event) + 1 : 0;
+    }
+
     /**
      * Returns the only unacknowledged event, which is the last one sent. Returns null if its
      * partition was rewound after that, because earlier events may then be unacknowledged again.

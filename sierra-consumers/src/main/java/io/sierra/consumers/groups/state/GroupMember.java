@@ -55,6 +55,9 @@ public interface GroupMember {
     /** Returns this member's unacknowledged events; none if {@code generation} does not match. */
     UnacknowledgedEvents unacknowledgedEvents(long generation);
 
+    /** Returns the sequence after the first event in flight if it is in a partition, or else 0. */
+    long firstUnacknowledgedEnd(int partitionId);
+
     /**
      * Returns the unacknowledged events of failed streams, which {@link #unacknowledgedEvents}
      * omits.

@@ -151,6 +151,17 @@ final class TrimBeforeGroupTest {
     }
 
     @Test
+    void stuckWorker_permitsOnlyTheTrimOfTheFirstStreamInItsPage() throws IOException {
+        client.append("waiting", "Created");
+        assertThat(worker.poll(client).streams()).startsWith("cart").contains("waiting");
+        client.run("EGROUP", "g", "EXTEND", "worker", 3_600_000);
+        ageTheBacklog();
+
+        assertRejected("waiting ALL", BEHIND);
+        assertThat(trim("cart ALL")).isEqualTo(3);
+    }
+
+    @Test
     void oldBacklog_permitsTheTrimOfAStream_thatIsHeldOrRetried() throws IOException {
         client.append("retried", "Created");
         List<JsonNode> events = worker.poll(client).events();
@@ -175,8 +186,8 @@ final class TrimBeforeGroupTest {
     void oldBacklog_ofAnotherGroup_blocksTheTrimOfAWorker() throws IOException {
         client.append("begun", "CheckedOut");
         worker.poll(client, "COUNT", 1);
-        client.run("EFEED", "GROUP", "shipping", "a", "ACK", "");
         ageTheBacklog();
+        client.run("EFEED", "GROUP", "shipping", "a", "ACK", "");
 
         assertRejected("begun ALL", BEHIND);
     }
