@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from drivers import TIMEOUT_SECONDS
 from redis import Redis
 
 _RESTRICTED_STREAMS = ("~own-*", "~$group-*", "~$processor-*")
@@ -16,9 +17,11 @@ class Store:
     """Logs in as a user of its own, because the drivers use the user `default`."""
 
     def __init__(self, url: str) -> None:
-        with Redis.from_url(url, protocol=3) as default:
+        with Redis.from_url(url, protocol=3, socket_timeout=TIMEOUT_SECONDS) as default:
             default.execute_command("ACL SETUSER runner on >runner ~* +@all")
-        self._redis = Redis.from_url(url, protocol=3, username="runner", password="runner")
+        self._redis = Redis.from_url(
+            url, protocol=3, socket_timeout=TIMEOUT_SECONDS, username="runner", password="runner"
+        )
 
     @contextmanager
     def restricting_drivers(self) -> Iterator[None]:

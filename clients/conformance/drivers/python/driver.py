@@ -168,7 +168,7 @@ class Operations:
 
 
 def delete_stream(stream: str) -> None:
-    with Redis.from_url(sys.argv[1]) as redis:
+    with Redis.from_url(sys.argv[1], socket_timeout=None) as redis:
         redis.execute_command("ETRIM", stream, "ALL")
 
 
