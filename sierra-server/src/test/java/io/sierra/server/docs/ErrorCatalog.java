@@ -192,7 +192,7 @@ final class ErrorCatalog {
                     new Code(
                             "UNACKED",
                             "A consumer group could miss an event that a trim would remove.",
-                            "Once the group has caught up",
+                            "After the remedy in the message",
                             """
                             Nothing was removed. See [Consumers and deleted events](../concepts/deleting-events.md#consumers-and-deleted-events).
                             """),
