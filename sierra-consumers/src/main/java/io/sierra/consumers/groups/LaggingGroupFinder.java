@@ -197,7 +197,7 @@ public final class LaggingGroupFinder {
         }
 
         private boolean isOpen(Demand demand, long lastVersion) throws IOException {
-            return events.find(List.of(demand), firstUnchecked, lastVersion).isPresent();
+            return events.needsEvent(demand, firstUnchecked, lastVersion);
         }
 
         /** Returns why the group blocks the trim, or null. */

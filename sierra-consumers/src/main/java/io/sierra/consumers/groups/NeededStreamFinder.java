@@ -70,7 +70,11 @@ public final class NeededStreamFinder {
         }
         UnacknowledgedEventFinder finder =
                 new UnacknowledgedEventFinder(node, events.streamId(), events.key());
-        return finder.find(finder.demandsOf(state), /* firstVersion= */ 0, events.lastVersion())
-                .isPresent();
+        for (UnacknowledgedEventFinder.Demand demand : finder.demandsOf(state)) {
+            if (finder.needsEvent(demand, /* firstVersion= */ 0, events.lastVersion())) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -14,7 +14,6 @@ import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /**
@@ -96,33 +95,24 @@ final class UnacknowledgedEventFinder {
         return filter.prefixes().match(streamId.toString());
     }
 
-    /** Returns the partition sequence of a needed event in an inclusive range. Blocks. */
-    OptionalLong find(List<Demand> demands, long firstVersion, long lastVersion)
-            throws IOException {
-        for (Demand demand : demands) {
-            OptionalLong sequence =
-                    find(demand, reader, firstVersion, lastVersion, reader.watermark(partitionId));
-            if (sequence.isPresent()) {
-                return sequence;
-            }
-        }
-        return OptionalLong.empty();
+    /** Returns true if the group needs an event in an inclusive range of versions. Blocks. */
+    boolean needsEvent(Demand demand, long firstVersion, long lastVersion) throws IOException {
+        return search(demand, reader, firstVersion, lastVersion, reader.watermark(partitionId));
     }
 
     /** Returns true if the group needs an event before a sequence, even one that is trimmed. */
     boolean needsEventBefore(long end, Demand demand, long startMillis) throws IOException {
         long watermark = Math.min(end, reader.watermark(partitionId));
-        return find(
-                        demand,
-                        reader.since(startMillis),
-                        /* firstVersion= */ 0,
-                        Long.MAX_VALUE,
-                        watermark)
-                .isPresent();
+        return search(
+                demand,
+                reader.since(startMillis),
+                /* firstVersion= */ 0,
+                Long.MAX_VALUE,
+                watermark);
     }
 
     /** Reads backwards, because a group has acknowledged all events before an acknowledged one. */
-    private OptionalLong find(
+    private boolean search(
             Demand demand, EventReader events, long firstVersion, long lastVersion, long watermark)
             throws IOException {
         Search search = new Search(demand);
@@ -133,13 +123,13 @@ final class UnacknowledgedEventFinder {
             next = events.scanStream(streamId, key, rest, count, watermark, search);
             count = PAGE_EVENTS;
         }
-        return search.sequence;
+        return search.isNeeded;
     }
 
     /** Stops at the first event that is acknowledged, or that the group needs. */
     private final class Search implements EventVisitor {
         private final Demand demand;
-        private OptionalLong sequence = OptionalLong.empty();
+        private boolean isNeeded;
         private boolean isFinished;
 
         Search(Demand demand) {
@@ -151,10 +141,8 @@ final class UnacknowledgedEventFinder {
             boolean isOpen =
                     demand.partition()
                             .isUnacknowledged(streamId.toString(), event.partitionSequence());
-            if (isOpen && demand.isSelected().test(event)) {
-                sequence = OptionalLong.of(event.partitionSequence());
-            }
-            isFinished = !isOpen || sequence.isPresent();
+            isNeeded = isOpen && demand.isSelected().test(event);
+            isFinished = !isOpen || isNeeded;
             return !isFinished;
         }
     }

@@ -69,7 +69,6 @@ public final class Subscription implements SubscriptionController {
     private static final int HELD_BYTES = 1 << 10;
 
     private final UUID id;
-
     private final WatcherRegistry tails;
     private final SubscriptionContext owner;
     private final EventFilter filter;
@@ -106,7 +105,6 @@ public final class Subscription implements SubscriptionController {
             SubscriptionContext owner,
             Function<int[], Executor> threads) {
         this.id = id;
-
         this.tails = owner.watcherRegistry();
         this.owner = owner;
         this.filter = settings.filter();
