@@ -222,6 +222,32 @@ class ConsumerGapsTest {
         assertThat(seen).hasSize(2);
     }
 
+    @Test
+    void streamSubscription_stopsAtADeletionWhileItIsDisconnected() throws IOException {
+        append("order-1", PLACED);
+        delete("order-1");
+        try (FaultyProxy proxy = new FaultyProxy(store.address);
+                SierraClient remote =
+                        SierraClient.builder()
+                                .nodes(proxy.address())
+                                .withoutDiscovery()
+                                .connect()) {
+            Subscription running =
+                    follow(remote.store(OrderFixture.TYPES).follow().stream("order-1", 0));
+            proxy.setDown(true);
+            proxy.cut();
+            append("order-1", PLACED);
+            delete("order-1");
+            append("order-1", PAID);
+            proxy.setDown(false);
+
+            assertThatThrownBy(running::join)
+                    .isInstanceOf(ExpiredEventsException.class)
+                    .hasMessageContaining("events 1 to 1");
+        }
+        assertThat(seen).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"file", "stream", "table", "projection"})
     void processor_keepsItsStart_acrossRestarts(String kind, @TempDir Path folder) {
@@ -465,6 +491,24 @@ class ConsumerGapsTest {
                         new Deletion(Deletion.Kind.ERASED, "order-{a}1", 0, 1),
                         new Deletion(Deletion.Kind.TRIMMED, "order-{a}2", 0, 0),
                         "order-{a}3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onDeletion_withTheMostPrefixes_ignoresTheTrimsOfOtherStreams(boolean isByPartition) {
+        String[] more = IntStream.range(1, 32).mapToObj(i -> "t" + i + "-").toArray(String[]::new);
+        Processor<OrderFixture.Event> selected =
+                (isByPartition ? projection.byPartition() : projection)
+                        .streamsWithPrefixes("order-", more)
+                        .onDeletion((_, deletion) -> seen.add(deletion.kind()));
+        append("sensor-{a}", PLACED);
+        trimBefore("sensor-{a}", 1);
+        Subscription running = project(selected);
+        append("t1-{a}", PLACED);
+        delete("t1-{a}");
+
+        runPast(running, append("order-{a}", PLACED));
+        assertThat(seen).containsExactly("t1-{a}", Deletion.Kind.TRIMMED, "order-{a}");
     }
 
     @Test

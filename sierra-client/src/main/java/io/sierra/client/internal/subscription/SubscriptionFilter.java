@@ -2,6 +2,7 @@ package io.sierra.client.internal.subscription;
 
 import io.sierra.protocol.consumer.StreamPrefixes;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -14,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stream the only stream to read; null for all streams
  * @param fromVersion the first version of {@code stream} to read
- * @param prefixes the subscriber must apply these too, because a server may apply only their common
- *     prefix
+ * @param prefixes the subscriber must apply these too, because a server may apply shorter ones
  * @param partitions the partitions to read; empty for all partitions
  */
 public record SubscriptionFilter(
@@ -41,20 +41,31 @@ public record SubscriptionFilter(
         return new StreamPrefixes(all);
     }
 
-    /** The selections of several application releases may together have too many prefixes. */
+    /**
+     * Merges the most similar prefixes until a command can take them. A processor can have too
+     * many, because it adds the stream of tombstones and the selections of other releases.
+     */
     static StreamPrefixes withinLimit(StreamPrefixes prefixes) {
-        return prefixes.each().size() <= StreamPrefixes.MAX_COUNT
-                ? prefixes
-                : StreamPrefixes.of(prefixes.common());
+        List<String> each = prefixes.each();
+        if (each.size() <= StreamPrefixes.MAX_COUNT) {
+            return prefixes;
+        }
+        String merged =
+                IntStream.range(1, each.size())
+                        .mapToObj(i -> new StreamPrefixes(each.subList(i - 1, i + 1)).common())
+                        .max(Comparator.comparingInt(String::length))
+                        .orElseThrow();
+        return withinLimit(
+                new StreamPrefixes(
+                        each.stream().map(one -> one.startsWith(merged) ? merged : one).toList()));
     }
 
     /** Returns the options of a command that select streams and event names. */
     public static List<Object> optionsOf(StreamPrefixes prefixes, List<String> names) {
         List<Object> words = new ArrayList<>();
-        if (!withinLimit(prefixes).equals(StreamPrefixes.ALL)) {
-            withinLimit(prefixes)
-                    .each()
-                    .forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
+        StreamPrefixes sent = withinLimit(prefixes);
+        if (!sent.equals(StreamPrefixes.ALL)) {
+            sent.each().forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
         }
         if (!names.isEmpty()) {
             words.addAll(List.of("NAMES", names.size()));
