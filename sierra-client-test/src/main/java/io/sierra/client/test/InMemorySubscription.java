@@ -45,7 +45,6 @@ final class InMemorySubscription {
     private long window = SUBSCRIBED_WINDOW;
     private long heartbeatMillis = Long.MAX_VALUE;
     private boolean sendsCaughtUp;
-
     private long acknowledged = -1;
     private boolean hasEnded;
     private long cursor;

@@ -302,6 +302,42 @@ class ProcessorTimingTest {
         assertThat(processor.parked(database).list()).hasSize(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"stream", "table", "projection"})
+    void instanceWithoutPartitions_hasNotCaughtUp_whileTrimmedEventsAreUnhandled(String kind) {
+        Subscription other = start(processor.share(999, 1000), kind);
+        Scheduler.sleep(2_000);
+        stop(other);
+        append(PAID, PAID);
+        var _ = client.trim("order-1", 0);
+
+        other = start(processor.share(999, 1000), kind);
+        Scheduler.sleep(5_000);
+        assertThat(other.hasCaughtUp()).isFalse();
+
+        start(processor, kind);
+        Scheduler.sleep(15_000);
+        assertThat(handled).containsExactly(0L, 1L);
+        assertThat(other.hasCaughtUp()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "stream", "table"})
+    void widenedSelection_receivesAnAddedEvent_thatIsTrimmedBeforeTheHandover(String kind) {
+        Subscription old = start(processor.only(OrderFixture.Paid.class), kind);
+        Appended last = append(PAID, PAID, PLACED, PAID);
+        awaitPast(old, last);
+        if (kind.equals("stream")) {
+            Scheduler.sleep(2_000); // the checkpoint moves into the store's buffer
+        }
+        start(processor.share(999, 1000), kind);
+        var _ = client.trim("order-1", 0);
+        stop(old);
+
+        awaitPast(start(processor, kind), last);
+        assertThat(handled).contains(2L);
+    }
+
     @Test
     void checkpointInStream_passesParkedEvents_soThatOtherInstancesCatchUp() {
         failingVersion = 0;

@@ -144,11 +144,11 @@ final class PartitionQueue {
         return true;
     }
 
-    boolean isAwaited(StoredEvent event) {
+    private boolean isAwaited(StoredEvent event) {
         return event.sequence() >= received.end() && isReceiving() && !isOutdated(event);
     }
 
-    boolean isReceiving() {
+    private boolean isReceiving() {
         return received.unsupported() == null && !isClosed();
     }
 

@@ -26,6 +26,7 @@ import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -93,10 +94,11 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** The id of the latest reset through any client. */
     private String latestReset = "";
 
-    /**
-     * The end positions that remain to be reached after the start or a reset; null if not known.
-     */
+    /** The end positions to reach after the start or a reset; null if not known. */
     private @Nullable Map<Integer, Long> catchUpEnds;
+
+    /** The partitions in which only trimmed events can remain before those ends. */
+    private final Set<Integer> scannedToEnd = new HashSet<>();
 
     /** The request for {@link #catchUpEnds}, which may take several ticks. */
     private @Nullable CompletableFuture<Positions> endsRequest;
@@ -292,7 +294,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     private TrimmedEventReader trimmedEvents() {
         return new TrimmedEventReader(
-                context, registration.history, name(), gaps, startMillis, skipped);
+                new EventSearch(context, registration.history, name(), gaps, startMillis), skipped);
     }
 
     /** Returns true once the event selection is registered and checked; false if closed first. */
@@ -359,6 +361,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     private void startOver() {
         catchUpEnds = null;
         endsRequest = null;
+        scannedToEnd.clear();
         view = view.withCaughtUp(false);
         unsubscribe();
         skipped.clear();
@@ -370,7 +373,6 @@ public final class ProcessorRunner extends SubscriptionTask {
             return;
         }
         Map<Integer, Long> ends = catchUpEnds;
-        Map<Integer, Long> stored;
         try {
             if (ends == null) {
                 if (endsRequest == null || endsRequest.isCompletedExceptionally()) {
@@ -379,27 +381,39 @@ public final class ProcessorRunner extends SubscriptionTask {
                 ends = new TreeMap<>(endsRequest.get(TICK_MILLIS, TimeUnit.MILLISECONDS).next());
                 catchUpEnds = ends;
             }
-            stored = partitions.keySet().containsAll(ends.keySet()) ? Map.of() : worker.positions();
-            for (int partition : List.copyOf(ends.keySet())) {
-                long end = ends.getOrDefault(partition, 0L);
-                PartitionQueue queue = partitions.get(partition);
-                long position =
-                        queue == null
-                                ? worker.firstSelected(
-                                        partition,
-                                        stored.getOrDefault(partition, 0L),
-                                        end,
-                                        view.selections())
-                                : queue.handledPosition();
-                if (position < end) {
-                    return;
-                }
-                ends.remove(partition);
-            }
-            view = view.withCaughtUp(true);
+            view = view.withCaughtUp(haveReached(ends));
         } catch (ExecutionException | TimeoutException | SierraException e) {
             LOG.log(Level.DEBUG, "{0} cannot determine whether it has caught up: {1}", name(), e);
         }
+    }
+
+    /** The checkpoints of other instances may stay before events that are not selected. */
+    private boolean haveReached(Map<Integer, Long> ends) throws Exception {
+        Map<Integer, Long> stored =
+                partitions.keySet().containsAll(ends.keySet()) ? Map.of() : worker.positions();
+        Map<Integer, Long> unreached = new TreeMap<>();
+        for (int partition : ends.keySet()) {
+            PartitionQueue queue = partitions.get(partition);
+            long start =
+                    queue == null ? stored.getOrDefault(partition, 0L) : queue.handledPosition();
+            long end = ends.getOrDefault(partition, 0L);
+            if (start < end) {
+                if (queue != null || hasSelectedEvent(partition, start, end)) {
+                    return false;
+                }
+                unreached.put(partition, end);
+            }
+        }
+        return trimmedEvents().firstSelected(stored, unreached, view.selections()).isEmpty();
+    }
+
+    private boolean hasSelectedEvent(int partition, long start, long end) {
+        if (!scannedToEnd.contains(partition)
+                && view.selections().firstSelected(worker.lookup, partition, start, end) < end) {
+            return true;
+        }
+        scannedToEnd.add(partition);
+        return false;
     }
 
     @Override

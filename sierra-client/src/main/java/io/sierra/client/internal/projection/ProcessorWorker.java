@@ -683,14 +683,6 @@ public abstract class ProcessorWorker<E> {
         return store.transact(CheckpointStore.Operations::positions);
     }
 
-    /**
-     * Returns the sequence of the first selected event from {@code start} on, or else {@code end}.
-     * A stored checkpoint may stay before events that the processor does not select.
-     */
-    long firstSelected(int partition, long start, long end, SelectionRegistry selections) {
-        return selections.firstAdded(SelectionRegistry.NONE, lookup, partition, start, end);
-    }
-
     long position(int partition) throws Exception {
         return store.transact(changes -> changes.positions().getOrDefault(partition, 0L));
     }

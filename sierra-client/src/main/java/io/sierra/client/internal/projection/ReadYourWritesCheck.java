@@ -3,8 +3,10 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.Appended;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.StoredEvent;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -73,14 +75,7 @@ final class ReadYourWritesCheck {
                             : queue.handledCheckpoint();
             long position = checkpoint.position();
             if (queue == null && position > selected) {
-                selected = worker.firstSelected(partition, position, end, selections);
-                if (position < end && selected == end) { // the scan omits trimmed events
-                    selected =
-                            trimmed.get()
-                                    .firstSelectedOf(appended, position, selections)
-                                    .map(StoredEvent::sequence)
-                                    .orElse(end);
-                }
+                selected = firstSelected(position, end, selections);
                 position = selected;
             }
             if (position < end) {
@@ -105,6 +100,24 @@ final class ReadYourWritesCheck {
         } catch (Exception e) {
             return Result.WAITING; // the database or the store is unavailable
         }
+    }
+
+    /** A stored checkpoint may stay before events that the processor does not select. */
+    private long firstSelected(long start, long end, SelectionRegistry selections)
+            throws InterruptedException {
+        int partition = appended.partition();
+        long first = selections.firstSelected(worker.lookup, partition, start, end);
+        boolean isAppendTrimmed =
+                start < end
+                        && first == end
+                        && worker.lookup.at(ScanTarget.ofPartition(partition), end - 1) == null;
+        if (!isAppendTrimmed) {
+            return first;
+        }
+        return trimmed.get()
+                .firstSelected(Map.of(partition, start), Map.of(partition, end), selections)
+                .map(StoredEvent::sequence)
+                .orElse(end);
     }
 
     /** An append names only its last stream, so a transaction's other streams are found by id. */

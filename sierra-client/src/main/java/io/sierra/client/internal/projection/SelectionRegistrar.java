@@ -2,13 +2,9 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.MissedEvents;
 import io.sierra.client.MissedEventsException;
-import io.sierra.client.Positions;
-import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.GapPolicy;
-import io.sierra.client.internal.subscription.SubscriptionFilter;
-import io.sierra.client.internal.subscription.SubscriptionRunner;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import java.lang.System.Logger.Level;
@@ -223,7 +219,6 @@ public final class SelectionRegistrar {
                 own.versions().keySet().stream()
                         .filter(name -> !present.wasSelected(own.prefixes(), name))
                         .toList();
-
         List<String> prefixes =
                 own.byPrefix()
                         .filter(part -> !present.wasSelected(part))
@@ -238,52 +233,35 @@ public final class SelectionRegistrar {
         ends.keySet().retainAll(stored.keySet());
         ends.replaceAll((partition, end) -> Math.min(end, stored.getOrDefault(partition, 0L)));
 
-        AnchoredPositions start =
-                new AnchoredPositions(
-                        AnchoredPositions.checkpointsOf(ProcessorStart.read(store)),
+        EventSearch search =
+                new EventSearch(
+                        context,
+                        history,
+                        processor + ", which selects more events than before,",
+                        policy == MissedEvents.SKIP ? GapPolicy.ALLOW_ALL : gaps,
                         context.dispatcher().await(context.serverMillis()));
+        EventSearch.Scope scope =
+                new EventSearch.Scope(
+                        new StreamPrefixes(prefixes),
+                        deletions.widen(names),
+                        ProcessorStart.read(store),
+                        ends);
         int enough = policy == MissedEvents.HANDLE ? MAX_MISSED + 1 : 1;
         List<StoredEvent> missed = new CopyOnWriteArrayList<>();
         Consumer<StoredEvent> collector =
                 event -> {
-                    if (event.sequence() < ends.getOrDefault(event.partition(), 0L)
-                            && isMissed(event, present)
-                            && missed.size() < enough) {
+                    if (isMissed(event, present) && missed.size() < enough) {
                         missed.add(withoutContents(event));
                     }
                 };
-        SubscriptionFilter scope =
-                new SubscriptionFilter(null, 0, new StreamPrefixes(prefixes), ends.keySet());
-        try (SubscriptionRunner search =
-                new SubscriptionRunner(
-                                /* name= */ "",
-                                context,
-                                history,
-                                scope,
-                                deletions.widen(names),
-                                new Positions(start),
-                                collector,
-                                positions -> {})
-                        .checking(
-                                processor + ", which selects more events than before,",
-                                policy == MissedEvents.SKIP ? GapPolicy.ALLOW_ALL : gaps,
-                                /* onSkipped= */ null)
-                        .begin()) {
-            search.awaitUntil(() ->
-                    hasReached(search.positions(), ends)
-                            || missed.size() >= enough
-                            || closing.getCount() == 0);
-        }
+        var unused =
+                search.run(
+                        scope, collector, () -> missed.size() >= enough || closing.getCount() == 0);
         return List.copyOf(missed);
     }
 
     private boolean isMissed(StoredEvent event, SelectionRegistry present) {
         return !event.isErased() && own.selects(event) && !present.wasSelected(event);
-    }
-
-    private static boolean hasReached(Positions positions, Map<Integer, Long> ends) {
-        return ends.entrySet().stream()
-                .allMatch(end -> positions.next().getOrDefault(end.getKey(), 0L) >= end.getValue());
     }
 
     private static StoredEvent withoutContents(StoredEvent event) {

@@ -7,6 +7,8 @@ import io.sierra.protocol.id.SystemStreamKind.Reader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -82,25 +84,46 @@ public record SelectionRegistry(
     }
 
     /**
-     * Returns the sequence of the first event from {@code start} on that these selections include
-     * and {@code earlier} does not, or else {@code end}.
+     * Returns the sequence of the first selected event from {@code start} on, or else {@code end}.
+     * Omits trimmed events.
      */
-    long firstAdded(
-            SelectionRegistry earlier, EventLookup lookup, int partition, long start, long end) {
+    long firstSelected(EventLookup lookup, int partition, long start, long end) {
         if (start >= end) {
             return end;
         }
         return lookup.end(partition) < end
                 ? start
-                : lookup.scan(
-                        partition,
-                        start,
-                        end,
-                        names(),
-                        event -> !isDelivered(event) || earlier.select(event));
+                : lookup.scan(partition, start, end, names(), event -> !isDelivered(event));
     }
 
-    private boolean isDelivered(StoredEvent event) {
+    /**
+     * Returns the sequence of the first event from {@code start} on that these selections may
+     * include and {@code earlier} does not, or else {@code end}. An event that the scan omits
+     * counts, because the processor still receives trimmed events.
+     */
+    long firstAdded(
+            SelectionRegistry earlier, EventLookup lookup, int partition, long start, long end) {
+        if (start >= end || all().allMatch(earlier::covers)) {
+            return end;
+        }
+        if (lookup.end(partition) < end) {
+            return start;
+        }
+        AtomicLong next = new AtomicLong(start);
+        Predicate<StoredEvent> pass =
+                event ->
+                        (!isDelivered(event) || earlier.select(event))
+                                && next.compareAndSet(event.sequence(), event.sequence() + 1);
+        var unused = lookup.scan(partition, start, end, /* names= */ List.of(), pass);
+        return next.get();
+    }
+
+    private boolean covers(ProcessorSelection selection) {
+        return all().anyMatch(other -> other.covers(selection));
+    }
+
+    /** Returns true if a handler receives the event. */
+    boolean isDelivered(StoredEvent event) {
         return select(event)
                 && !event.isErased()
                 && (prefixes().common().startsWith("$") || !Reader.FEED.omits(event.stream()));
