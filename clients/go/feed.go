@@ -119,16 +119,17 @@ func (s *Store) FollowWith(ctx context.Context, token string, options FollowOpti
 type feed struct {
 	session
 	arguments command // of each poll
+	filter    Filter
 	gaps      gapPolicy
 }
 
 // newFeed uses only the Start, Filter and Name of the options.
 func newFeed(store *Store, options FollowOptions, gaps gapPolicy) *feed {
-	arguments := slices.Concat(options.Start.arguments, options.Filter.arguments(), recordFields)
+	arguments := slices.Concat(options.Start.arguments, options.Filter.arguments())
 	if options.Name != "" {
 		arguments = append(arguments, "NAME", options.Name)
 	}
-	return &feed{session: session{store: store}, arguments: arguments, gaps: gaps}
+	return &feed{session: session{store: store}, arguments: arguments, filter: options.Filter, gaps: gaps}
 }
 
 // pageAfter waits briefly for events.
@@ -155,22 +156,34 @@ func (f *feed) poll(ctx context.Context, token string, block command) (*Page, er
 	words := slices.Concat(command{"EFEED", "AFTER", token}, block, f.arguments)
 	isOldNode := false
 	replies, err := retryRead(ctx, func() ([]any, error) {
-		replies, err := f.send(ctx, slices.Concat(words, command{"SINCE", "FIRST"}, f.gaps.arguments()))
+		replies, err := f.send(ctx, slices.Concat(words, command{"SINCE", "FIRST"}, f.gaps.arguments(), recordFields))
 		if isOldNode = isUnknownOption(err); !isOldNode {
 			return replies, err
 		}
 		plain := f.gaps
 		plain.scope = needsNothingEarlier
-		return f.send(ctx, slices.Concat(words, plain.arguments()))
+		return f.send(ctx, slices.Concat(words, plain.arguments(), recordFieldsWithFormerName))
 	})
 	if err != nil {
 		return nil, f.gaps.explain(err)
 	}
 	page, err := decodePage(replies[0])
-	if isOldNode && f.gaps.scope == needsHistory && !f.gaps.allowsAll && slices.ContainsFunc(page.Events, isErased) {
-		return nil, errNeedsUpgrade
+	if err == nil && isOldNode && f.gaps.scope == needsHistory && !f.gaps.allowsAll {
+		err = f.checkErased(page, replies[0])
 	}
 	return page, err
+}
+
+// checkErased fails at an erased event that the filter selects, which a 0.11.0 node does not report.
+func (f *feed) checkErased(page *Page, reply any) error {
+	var d decoder
+	rows := d.array(d.field(reply, "events"))
+	for i, event := range page.Events {
+		if isErased(event) && isApplicationStream(event.Stream) && f.filter.selectsName(d.formerName(rows[i])) {
+			return errNeedsUpgrade
+		}
+	}
+	return d.err
 }
 
 func isErased(event Event) bool { return event.Name == erasedEventName }

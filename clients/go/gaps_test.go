@@ -48,8 +48,9 @@ func TestOldNodeServesAConsumerUntilItNeedsANewerCheck(t *testing.T) {
 			return nil, parseError("EXPIRED events have expired; to skip them, poll without COMPLETE")
 		}
 		fields := row("order-1", 0).([]any)
-		if strings.Contains(request, "AFTER erased") {
+		if token := strings.Fields(request)[2]; strings.HasPrefix(token, "erased") {
 			fields[2] = erasedEventName
+			fields = append(fields, "Placed"+strings.TrimPrefix(token, "erased"))
 		}
 		return []any{[]any{"events", []any{fields}, "token", "next", "caught_up", true, "expired", false}}, nil
 	})
@@ -65,8 +66,9 @@ func TestOldNodeServesAConsumerUntilItNeedsANewerCheck(t *testing.T) {
 		{"erased", gapPolicy{scope: needsHistory}, errNeedsUpgrade},
 		{"erased", gapPolicy{scope: needsHistory, allowsAll: true}, nil},
 		{"erased", gapPolicy{scope: needsStreams}, nil},
+		{"erasedOther", gapPolicy{scope: needsHistory}, nil},
 	} {
-		pages := newFeed(store, FollowOptions{}, test.gaps)
+		pages := newFeed(store, FollowOptions{Filter: Filter{Names: []string{"Placed"}}}, test.gaps)
 		_, err := pages.pageAfter(t.Context(), test.token)
 		errorIs(t, err, test.want)
 		pages.close()

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 import pytest
 from bookings import BOOKED, CREATE, TABLES, clear
 from fake_server import Error, page
-from sierradb import DivergedError, ExpiredError, Filter, ProjectionError, SierraError, Store, TrimmedError
+from sierradb import DivergedError, ExpiredError, Filter, ProjectionError, Store, TrimmedError
 
 TIME = "2027-01-09T18:29:56.123Z"
 CAUSE = "events of stream 'order-2' have expired before this consumer handled them"
@@ -99,7 +99,7 @@ def test_older_node_gets_a_plain_complete_poll(server, store, reply):
 )
 def test_older_node_cannot_judge_a_gap(server, store, consume, options, replies):
     server.script("EFEED", OLD_NODE, *replies)
-    with pytest.raises(SierraError, match=r"needs SierraDB 0\.12\.0 on every node"):
+    with pytest.raises(ExpiredError, match=r"needs SierraDB 0\.12\.0 on every node"):
         consume(store, [], **options)
 
 

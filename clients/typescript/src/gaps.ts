@@ -1,7 +1,7 @@
 // The server decides what is a gap. This module tells it what a consumer needs.
 import { isDate } from "node:util/types";
 import { ExpiredError, hasCode } from "./errors.js";
-import { ERASED_NAME, type NewEvent } from "./events.js";
+import type { Event, NewEvent } from "./events.js";
 import type { FeedOptions, Page, Poller } from "./feed.js";
 import type { Command, Reply } from "./protocol.js";
 import type { Link } from "./transport.js";
@@ -15,6 +15,8 @@ export interface GapPolicy extends Pick<FeedOptions, "allowExpired"> {
   consumer: string;
   /** What a read model needs from before its start: the undeleted streams, or all events. */
   scope?: "STREAMS" | "HISTORY";
+  /** Recognizes an erased event that the consumer needs, which a 0.11.0 node does not report. */
+  isErasedEvent?: (event: Event) => boolean;
 }
 
 export function checkAllowExpired(value: unknown): void {
@@ -59,7 +61,7 @@ export async function pollWithoutGaps<E extends NewEvent>(
     throw explainGap(policy, error);
   });
   const needsErased = policy.scope === "HISTORY" && policy.allowExpired !== true;
-  if (isOldNode && needsErased && page?.events.some(({ name }) => name === ERASED_NAME)) {
+  if (isOldNode && needsErased && page?.events.some((event) => policy.isErasedEvent?.(event))) {
     throw needsUpgrade(policy);
   }
   return page;

@@ -189,7 +189,10 @@ describe("with a scripted node", { skip: sqlite.skip }, () => {
       upgrade,
     );
 
-    reply = { ...idle, events: [row(0).with(1, "$erased")] };
+    const erased = (stream, name) => [...row(0).with(1, "$erased").slice(0, 8), stream, name];
+    reply = { ...idle, events: [erased("a", "Other"), erased("a~", filter.names[0])] };
+    await project();
+    reply = { ...idle, events: [erased("a", filter.names[0])] };
     await assert.rejects(project(), upgrade);
     await project({ onDeletion() {} });
     assert.equal((await store.follow().next()).value.events.length, 1);

@@ -29,11 +29,9 @@ class GapPolicy:
         self.arguments: Command = (*self.complete, *([scope] if scope and self.complete else []), *self.accepted)
         self.needs_erased = scope == "HISTORY" and bool(self.complete)
 
-    def explain(self, error: SierraError) -> SierraError | None:
+    def explain(self, error: SierraError) -> ExpiredError | None:
         """Returns the error with the client's advice instead of the server's, or None if it concerns no gap."""
-        if is_unknown_option(error):
-            return SierraError(f"UNSUPPORTED {self._consumer} may miss events: {_NEEDS_UPGRADE}")
-        if error.code != "EXPIRED":
+        if error.code != "EXPIRED" and not is_unknown_option(error):
             return None
         cause, _, time = str(error).removeprefix("EXPIRED ").rpartition(_ACCEPTANCE)
         if not cause:

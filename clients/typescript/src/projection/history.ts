@@ -1,7 +1,7 @@
 // Searches of the feed's history, before a filter changes or a read model is rebuilt.
 import { Call } from "../call.js";
 import { hasCode, RetryTimeoutError } from "../errors.js";
-import { type Event, FEED_FIELDS, type NewEvent } from "../events.js";
+import { type Event, FIELDS_WITH_ERASED, formerNameOf, type NewEvent } from "../events.js";
 import type { Page, Poller } from "../feed.js";
 import { pollWithoutGaps } from "../gaps.js";
 import type { Command } from "../protocol.js";
@@ -11,6 +11,7 @@ import {
   additionsOf,
   filterOf,
   isApplicationEvent,
+  isApplicationStream,
   type Selection,
   selectsStream,
   TOMBSTONE_STREAM,
@@ -31,7 +32,7 @@ export interface Reader {
 /** Returns the page after a stored token, or undefined once the signal has aborted. */
 export function pollReadModel(
   { poller, name, allowExpired }: Reader,
-  { hasOnDeletion }: Selection,
+  { names, hasOnDeletion }: Selection,
   token: string,
   words: Command,
   signal: AbortSignal,
@@ -39,7 +40,10 @@ export function pollReadModel(
   const consumer = `the read model ${name}`;
   const scope = hasOnDeletion ? "STREAMS" : "HISTORY";
   const after = isAtStart(token) ? startOf(0n, token) : token;
-  return pollWithoutGaps(poller, { consumer, allowExpired, scope }, after, words, signal);
+  const isErasedEvent = (event: Event) =>
+    names.includes(formerNameOf(event) ?? "") && isApplicationStream(event.stream);
+  const policy = { consumer, allowExpired, scope, isErasedEvent } as const;
+  return pollWithoutGaps(poller, policy, after, words, signal);
 }
 
 /** Without prefixes, the feed silently omits the tombstones for a user who may not read them. */
@@ -108,7 +112,7 @@ export class MissedEventSearch {
   ) {
     this.scans = additionsOf(previous, next).map((added) => {
       const filter = filterOf({ ...added, hasOnDeletion: false });
-      return new Scan(reader, added, [...filter, ...FEED_FIELDS]);
+      return new Scan(reader, added, [...filter, ...FIELDS_WITH_ERASED]);
     });
   }
 

@@ -1,5 +1,5 @@
 import { checkHandler, checkKeys } from "../arguments.js";
-import { type Event, FEED_FIELDS, type NewEvent } from "../events.js";
+import { type Event, FIELDS_WITH_ERASED, type NewEvent } from "../events.js";
 import { blockArguments, type Page, type Poller } from "../feed.js";
 import { checkAllowExpired } from "../gaps.js";
 import type { Command } from "../protocol.js";
@@ -77,7 +77,7 @@ export class Projection<E extends NewEvent> {
     checkSynchronous(this.checkpoint, [handler, onDeletion]);
     this.reader = { poller, name, allowExpired };
     const words = filterOf(this.selection);
-    this.pollArguments = [...words, ...blockArguments(), ...FEED_FIELDS, "NAME", name];
+    this.pollArguments = [...words, ...blockArguments(), ...FIELDS_WITH_ERASED, "NAME", name];
   }
 
   async run(): Promise<void> {
