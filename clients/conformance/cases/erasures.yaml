@@ -82,3 +82,14 @@
     - model.project: {<<: *model, allowExpired: LATER}
     - database.values: entries
       expect: {values: [a]}
+
+- name: an erased receipt does not stop a read model, whatever its stream is
+  roles: {model: untyped, database: [sqlite]}
+  also: {model: [java], database: [postgres]}
+  steps:
+    - database.execute: ["CREATE TABLE entries (stream TEXT, value TEXT)"]
+    - model.execute: {key: RUN-key:TAG, fingerprint: a, append: [{stream: other-RUN:TAG, values: [x]}]}
+    - model.erase: {stream: other-RUN:TAG}
+    - store.scan: {stream: RUN-key:TAG}
+      expect: {events: [{name: $erased}]}
+    - model.project: *model

@@ -161,6 +161,22 @@
     - database.values: entries
       expect: {values: [a, b]}
 
+- name: after one acceptance, a wider filter receives the deleted events after the checkpoint
+  roles: *each
+  also: *only-java
+  steps:
+    - *create
+    - model.append: {stream: RUN-a, values: [a]}
+    - model.project: {<<: *old, prefixes: [RUN-a]}
+    - model.append: {stream: RUN-b, values: [b]}
+    - store.command: [ETRIM, RUN-b, ALL, FORCE]
+    - model.project: &wide {<<: *model, prefixes: [RUN-a, RUN-b], filterVersion: 2}
+      expect: {error: Expired, mentions: RUN-b}
+      save: {ACCEPTED: time}
+    - model.project: {<<: *wide, allowExpired: ACCEPTED}
+    - database.values: entries
+      expect: {values: [a, b]}
+
 - name: a read model fails at a trim, unless the application allows that
   roles: *each
   also: *only-java
