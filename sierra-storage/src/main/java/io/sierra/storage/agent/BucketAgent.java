@@ -1,6 +1,7 @@
 package io.sierra.storage.agent;
 
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.Bucket;
@@ -296,6 +297,10 @@ public final class BucketAgent implements Runnable {
 
     private void stage(AppendRequest request) {
         BucketStore store = batchOf(request).store();
+        if (SystemStreams.isKeyOfOrders(request.partitionKey())) {
+            // With an older reading, a trim could seem to precede a consumer that started first.
+            nowMillis = clock.millis();
+        }
         try {
             AppendResult result = BucketStore.WAITS_FOR_ARCHIVE;
             if (archiveWaits.holdsBack(request)) {

@@ -12,15 +12,21 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.concurrent.TimeSlice;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.FirstEventReader;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.write.BackPressureCounts;
 import io.sierra.storage.write.BackPressureCounts.Cause;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,6 +84,30 @@ final class BucketAgentTest {
         append(agent, start);
         append(agent, start);
         assertThat(syncsAtAnswer).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void trimThatArrivesDuringAStall_isNotDatedEarlier() throws IOException {
+        long arrivalMillis = System.currentTimeMillis();
+        AtomicLong millis = new AtomicLong(arrivalMillis - 100);
+        BucketAgent agent =
+                agent(SyncPolicy.OS, () -> Instant.ofEpochMilli(millis.getAndSet(arrivalMillis)));
+        store.engine().addFeature(FormatFeatures.EXPIRED);
+        NewEvent trim = ExpiryTombstoneFactory.createPrefixExpiry(0, "cart-", List.of(), 0, 0);
+        AppendRequest request =
+                new AppendRequest(Tombstone.partitionKeyOf(0), List.of(trim), List.of(), sink) {};
+        assertThat(agent.offer(request)).isNull();
+
+        assertThat(agent.doWork(start)).isEqualTo(1);
+
+        assertThat(
+                        FirstEventReader.readFromPartition(
+                                store.engine().reader(),
+                                0,
+                                ScanRange.ascending(0, 0),
+                                1,
+                                event -> TimeUnit.NANOSECONDS.toMillis(event.timestampNanos())))
+                .contains(arrivalMillis);
     }
 
     @Test
@@ -232,12 +262,16 @@ final class BucketAgentTest {
     }
 
     private BucketAgent agent(SyncPolicy policy) {
+        return agent(policy, InstantSource.system());
+    }
+
+    private BucketAgent agent(SyncPolicy policy, InstantSource clock) {
         BucketAgent agent =
                 new BucketAgent(
                         store.partitioning(),
                         store.engine().buckets(),
                         new BucketAgent.Options(policy, INTERVAL, /* isEmbedded= */ false),
-                        InstantSource.system(),
+                        clock,
                         _ -> {},
                         e -> {
                             throw new AssertionError(e);
