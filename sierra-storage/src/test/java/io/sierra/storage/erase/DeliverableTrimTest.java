@@ -16,6 +16,7 @@ import io.sierra.storage.read.EventFieldCopier;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.testing.DiskContentSearcher;
@@ -28,6 +29,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -175,6 +178,31 @@ final class DeliverableTrimTest {
         assertThat(delivered(0)).isEqualTo(expected);
         restart(AMPLE_BYTES);
         assertThat(delivered(0)).isEqualTo(expected);
+    }
+
+    @Test
+    void erasureThatIsMissingFromTheLog_coversTrimmedEvents() throws IOException {
+        fillCart();
+        node.store.trimAll(CART);
+        NewTombstone erasure =
+                NewTombstone.createErasureIncludingTrimmed(
+                        readerOf(node),
+                        /* partitionId= */ 0,
+                        CART,
+                        CART.defaultPartitionKey(),
+                        readerOf(node).watermark(0),
+                        /* firstVersion= */ 0,
+                        /* lastVersion= */ Long.MAX_VALUE,
+                        /* id= */ null,
+                        /* user= */ null);
+
+        node.bucket.applyTombstoneEarly(
+                /* partitionId= */ 0,
+                /* number= */ 1,
+                TimeUnit.MILLISECONDS.toNanos(START_MILLIS),
+                Objects.requireNonNull(erasure).event().payload());
+
+        assertThat(delivered(0)).containsExactly(ERASED, ERASED, ERASED);
     }
 
     @Test
