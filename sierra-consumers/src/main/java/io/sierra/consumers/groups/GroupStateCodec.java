@@ -98,6 +98,11 @@ public final class GroupStateCodec {
         return saved == null ? List.of(read(payload)) : List.of(read(payload), saved);
     }
 
+    /** Returns the {@linkplain GroupOptions#startMillis start} of a stored state. */
+    public static long readStartMillis(byte[] payload) throws IOException {
+        return readOptions(payload).startMillis();
+    }
+
     static byte[] write(ConsumerGroup group, GroupOptions options) {
         return bytesOf(toJson(new GroupState(group, options)));
     }

@@ -133,6 +133,23 @@ final class CheckpointImporterTest {
     }
 
     @Test
+    void group_isUnfinished_ifItStillNeedsEventsThatTheExportHides() throws IOException {
+        append("cart-1", "CheckedOut", "");
+        ask("ETRIM", "cart-1", "ALL");
+        ask("EFEED", "GROUP", "behind", "w", "NAMES", "1", "CheckedOut", "LEAVE");
+        ask("EFEED", "GROUP", "unconcerned", "w", "NAMES", "1", "Paid", "LEAVE");
+        append("cart-2", "CheckedOut", "");
+        ask("ETRIM", "cart-2", "ALL", "FORCE");
+        ask("EFEED", "GROUP", "later", "w", "NAMES", "1", "CheckedOut", "LEAVE");
+        exportAndResetServer();
+
+        assertThat(run("import", "--renumber").err())
+                .contains("unprocessed events", "$group-behind", "CheckedOut (trimmed)")
+                .doesNotContain("$group-unconcerned", "$group-later");
+        assertThat(run("import", "--renumber", "--unfinished=END").exitCode()).isZero();
+    }
+
+    @Test
     void processorWhoseFilterExcludesRemainingEvents_countsAsCaughtUp() throws IOException {
         append(PROCESSOR, "ProcessorChanged", "position.9=0\nselections=r\\n* Paid\\:1");
         append(ORDER, "Placed", "");

@@ -40,14 +40,23 @@ public sealed interface ExportedCheckpoint {
         return line.payload().length == 0
                 ? null
                 : new GroupCheckpoint(
-                        GroupStateCodec.readWithFilterHistory(line.payload()), line.payload());
+                        GroupStateCodec.readWithFilterHistory(line.payload()),
+                        GroupStateCodec.readStartMillis(line.payload()),
+                        line.payload());
     }
 
     /** Returns the first sequence of the partition that the consumer has not processed. */
     long next(int partition);
 
-    /** Returns true if the consumer may process events with this name and stream id prefix. */
-    boolean selects(String name, String idPrefix);
+    /** Returns the consumer's start: it needs the events of the trims from this time on. */
+    long startMillis();
+
+    /**
+     * Returns true if the consumer may process events with this name and stream id prefix.
+     *
+     * @param name null for events whose names are unknown
+     */
+    boolean selects(@Nullable String name, String idPrefix);
 
     /** Serializes this consumer's state with new positions, and relocates its parked events. */
     byte[] at(long[] positions, EventLocator locator) throws IOException;
@@ -59,7 +68,7 @@ public sealed interface ExportedCheckpoint {
     }
 
     /** The checkpoint of a consumer group. The imported group starts without members. */
-    record GroupCheckpoint(List<ConsumerGroup> filters, byte[] payload)
+    record GroupCheckpoint(List<ConsumerGroup> filters, long startMillis, byte[] payload)
             implements ExportedCheckpoint {
         @Override
         public long next(int partition) {
@@ -73,12 +82,12 @@ public sealed interface ExportedCheckpoint {
         }
 
         @Override
-        public boolean selects(String name, String idPrefix) {
+        public boolean selects(@Nullable String name, String idPrefix) {
             return filters.stream().anyMatch(group -> selects(group.filter(), name, idPrefix));
         }
 
-        private static boolean selects(GroupFilter filter, String name, String idPrefix) {
-            return (filter.names().isEmpty() || filter.names().contains(name))
+        private static boolean selects(GroupFilter filter, @Nullable String name, String idPrefix) {
+            return (name == null || filter.names().isEmpty() || filter.names().contains(name))
                     && filter.prefixes().each().stream()
                             .anyMatch(prefix ->
                                     prefix.startsWith(idPrefix) || idPrefix.startsWith(prefix));
@@ -104,6 +113,7 @@ public sealed interface ExportedCheckpoint {
                 Pattern.compile("[\\w.$]+(Exception|Error)(?=:|$)");
 
         private static final String START = ProcessorStateKeys.NOTE + ProcessorStateKeys.START;
+        private static final String SINCE = ProcessorStateKeys.NOTE + ProcessorStateKeys.SINCE;
 
         public static ProcessorCheckpoint parse(byte[] payload) throws IOException {
             Properties properties = new Properties();
@@ -117,6 +127,11 @@ public sealed interface ExportedCheckpoint {
             return note.isEmpty()
                     ? new long[0]
                     : Arrays.stream(note.split(",", -1)).mapToLong(Long::parseLong).toArray();
+        }
+
+        @Override
+        public long startMillis() {
+            return Long.parseLong(properties.getProperty(SINCE, "0"));
         }
 
         public ProcessorCheckpoint withStart(long[] start) {
@@ -134,17 +149,17 @@ public sealed interface ExportedCheckpoint {
         }
 
         @Override
-        public boolean selects(String name, String idPrefix) {
+        public boolean selects(@Nullable String name, String idPrefix) {
             // A revision, then one line per selection: order-* OrderPlaced:2 OrderPaid:1
             List<String> lines = properties.getProperty(SELECTIONS, "").lines().skip(1).toList();
             return lines.isEmpty() // the selections are not recorded
                     || lines.stream().anyMatch(line -> selects(line, name, idPrefix));
         }
 
-        private static boolean selects(String selection, String name, String idPrefix) {
+        private static boolean selects(String selection, @Nullable String name, String idPrefix) {
             List<String> words = List.of(selection.replaceFirst("^\\? ", "").split(" ", -1));
             String prefix = URLDecoder.decode(words.getFirst().replaceFirst("[*+]$", ""), UTF_8);
-            String event = URLEncoder.encode(name, UTF_8) + ":";
+            String event = name == null ? "" : URLEncoder.encode(name, UTF_8) + ":";
             return (prefix.startsWith(idPrefix) || idPrefix.startsWith(prefix))
                     && (words.size() == 1
                             || words.stream().skip(1).anyMatch(word -> word.startsWith(event)));

@@ -7,6 +7,9 @@ import io.sierra.consumers.groups.GroupStateCodec;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.id.SystemStreamWriteGuard;
 import io.sierra.server.text.ControlCharacters;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.read.CheckpointStreamNaming;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.format.BadLineException;
@@ -22,6 +25,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -48,11 +52,25 @@ final class CheckpointImporter {
     /** Above this number of event categories, new events are not categorized by stream prefix. */
     private static final int MAX_CATEGORIES = 100_000;
 
-    /** Groups the source store's events by partition, event name and stream id prefix. */
-    private record EventCategory(int partition, String name, String streamPrefix) {}
+    /**
+     * Groups the source store's events by partition, event name and stream id prefix.
+     *
+     * @param name null for trimmed events whose tombstone records no names
+     */
+    private record EventCategory(int partition, @Nullable String name, String streamPrefix) {}
+
+    /** The end sequence of some trimmed events, and the time of their latest trim. */
+    private record Trimmed(long end, long millis) {
+        Trimmed merge(Trimmed other) {
+            return new Trimmed(Math.max(end, other.end), Math.max(millis, other.millis));
+        }
+    }
 
     /** The end sequence of each event category, or its event count if the file has no sequences. */
     private final Map<EventCategory, Long> ends = new HashMap<>();
+
+    /** The events that the file lacks, although the source delivers them to earlier consumers. */
+    private final Map<EventCategory, Trimmed> trims = new HashMap<>();
 
     /** The newest checkpoint line of each consumer's stream. */
     private final Map<String, ImportBatch.Item> newest = new TreeMap<>();
@@ -81,6 +99,9 @@ final class CheckpointImporter {
         if (event.isErased() && CheckpointStreamNaming.isCheckpointStream(event.stream())) {
             return true;
         }
+        if (TombstoneLines.isExpiry(event) && event.partitionId() >= 0) {
+            collectTrim(event);
+        }
         if (!event.isErased() && !isSystemRecord(event)) {
             String streamPrefix =
                     ends.size() < MAX_CATEGORIES ? leadingLetters(event.stream()) : "";
@@ -93,6 +114,36 @@ final class CheckpointImporter {
                     hasPosition ? Math::max : Long::sum);
         }
         return false;
+    }
+
+    private void collectTrim(EventLine line) {
+        Tombstone trim = Tombstone.parse(line.partitionId(), 0, 0, 0, line.payload());
+        if (trim == null || !trim.isDeliverable() || trim.lastSequence() < trim.firstSequence()) {
+            return;
+        }
+        String streams =
+                trim.expiry() instanceof Expiry.Prefix policy
+                        ? policy.prefix()
+                        : trim.streamId().toString();
+        String prefix = trims.size() < MAX_CATEGORIES ? leadingLetters(streams) : "";
+        long millis = Objects.requireNonNullElse(line.timestampMillis(), Long.MAX_VALUE);
+        TrimTombstoneMetadata details = TrimTombstoneMetadata.parse(line.payload());
+        details.lastSequenceByName()
+                .forEach((name, last) ->
+                        trims.merge(
+                                new EventCategory(line.partitionId(), name, prefix),
+                                new Trimmed(last + 1, millis),
+                                Trimmed::merge));
+        if (details.lastSequenceByName().isEmpty()) {
+            long end =
+                    details.eventsEnd() == TrimTombstoneMetadata.UNKNOWN
+                            ? trim.lastSequence() + 1
+                            : details.eventsEnd();
+            trims.merge(
+                    new EventCategory(line.partitionId(), /* name= */ null, prefix),
+                    new Trimmed(end, millis),
+                    Trimmed::merge);
+        }
     }
 
     static boolean isSystemRecord(EventLine event) {
@@ -120,7 +171,16 @@ final class CheckpointImporter {
                         category.partition(),
                         unprocessed,
                         category.partition() < 0 ? Long::sum : Math::max);
-                names.add(category.name());
+                names.add(String.valueOf(category.name()));
+            }
+        });
+        trims.forEach((category, trimmed) -> {
+            long unprocessed = trimmed.end() - state.next(category.partition());
+            if (unprocessed > 0
+                    && trimmed.millis() >= state.startMillis()
+                    && state.selects(category.name(), category.streamPrefix())) {
+                events.merge(category.partition(), unprocessed, Math::max);
+                names.add(Objects.requireNonNullElse(category.name(), "unknown") + " (trimmed)");
             }
         });
         long count = events.values().stream().mapToLong(Long::longValue).sum();

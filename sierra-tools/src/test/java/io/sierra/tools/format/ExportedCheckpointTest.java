@@ -31,7 +31,8 @@ final class ExportedCheckpointTest {
 
     private static ExportedCheckpoint checkpoint() throws IOException {
         byte[] payload = STATE.getBytes(UTF_8);
-        return new GroupCheckpoint(GroupStateCodec.readWithFilterHistory(payload), payload);
+        return new GroupCheckpoint(
+                GroupStateCodec.readWithFilterHistory(payload), /* startMillis= */ 0, payload);
     }
 
     @Test
