@@ -5,6 +5,7 @@ import io.sierra.consumers.gaps.CompletenessGuard;
 import io.sierra.consumers.gaps.SequenceRange;
 import io.sierra.consumers.gaps.Verdict;
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.protocol.consumer.EventHash;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.storage.read.PartitionScan;
@@ -48,6 +49,10 @@ public final class FeedMerger {
 
     private final FeedEventEncoder encoder;
     private final PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
+
+    /** The cursors that have only a gap left, such as a loss, for the guard to check. */
+    private final List<PartitionCursor> finalGaps = new ArrayList<>();
+
     private long bytes;
 
     /** The limit after the first transaction. */
@@ -101,7 +106,8 @@ public final class FeedMerger {
             throws IOException {
         open(start, ends, prepared);
         boolean endsInGaps = takeTransactions() && skips.isExhausted();
-        FeedToken token = passed.isEmpty() && !endsInGaps ? start : start.copy();
+        FeedToken token =
+                passed.isEmpty() && !endsInGaps && finalGaps.isEmpty() ? start : start.copy();
         passed.forEach((partitionId, last) -> {
             token.next()[partitionId] = last.sequence() + 1;
             token.hashes()[partitionId] = last.hash();
@@ -109,7 +115,8 @@ public final class FeedMerger {
         if (endsInGaps) {
             passGaps(token);
         }
-        return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
+        boolean isCaughtUp = heads.isEmpty() && passFinalGaps(token);
+        return new FeedPage(events, token, isCaughtUp, gaps.skipsExpired());
     }
 
     /**
@@ -122,6 +129,8 @@ public final class FeedMerger {
             if (cursor.isSortTimeCached()) {
                 if (cursor.peek() != null || cursor.isPaused()) {
                     requeue(cursor);
+                } else {
+                    noteFinalGap(cursor);
                 }
             } else if (takeTransaction(cursor)) {
                 requeue(cursor);
@@ -158,6 +167,21 @@ public final class FeedMerger {
         for (int id : moved) {
             token.hashes()[id] = FeedEventHeader.hashBefore(reader, id, token.next()[id]);
         }
+    }
+
+    /**
+     * Moves a token past the gaps that no event follows, and returns false if the guard objects. A
+     * consumer has caught up only beyond them, because its token then loses its start.
+     */
+    private boolean passFinalGaps(FeedToken token) throws IOException {
+        for (PartitionCursor cursor : finalGaps) {
+            if (endsAtGap(cursor) || !cursor.passGaps()) {
+                return false;
+            }
+            token.next()[cursor.partitionId()] = cursor.position();
+            token.hashes()[cursor.partitionId()] = EventHash.UNKNOWN;
+        }
+        return true;
     }
 
     /** Accounts for the events that begin the page. */
@@ -224,6 +248,13 @@ public final class FeedMerger {
             heads.add(cursor);
         } else {
             session.onCaughtUp(cursor.partitionId());
+            noteFinalGap(cursor);
+        }
+    }
+
+    private void noteFinalGap(PartitionCursor cursor) {
+        if (gaps.hasGuard() && cursor.endsInGap()) {
+            finalGaps.add(cursor);
         }
     }
 

@@ -199,19 +199,21 @@ final class PartitionCursor implements EventVisitor {
                         end,
                         policy,
                         this);
-        if (next == ScanRange.NO_MORE) {
-            unread = end;
-        } else {
-            addGapBefore(next);
-            unread = next;
-        }
+        long readEnd = next == ScanRange.NO_MORE ? end : next;
+        addGapBefore(readEnd);
+        unread = readEnd;
     }
 
     /** Says whether the page may pass the next event, and the gaps before it. */
     Verdict checkNext() throws IOException {
-        Verdict verdict = pageGaps.check(partitionId, nextGaps(), unread, end);
+        Verdict verdict = pageGaps.check(partitionId, nextGaps(), unread);
         Step head = buffer.peek();
         return verdict.mayPass() && head != null ? pageGaps.check(head.erased()) : verdict;
+    }
+
+    /** After the last event, returns true if the partition ends with missing sequences. */
+    boolean endsInGap() {
+        return gaps != null;
     }
 
     private @Nullable SequenceRange nextGaps() {

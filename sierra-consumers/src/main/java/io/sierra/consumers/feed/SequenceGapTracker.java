@@ -42,12 +42,15 @@ final class SequenceGapTracker {
         this.withGaps = withoutGaps.withExpiryGaps();
     }
 
+    boolean hasGuard() {
+        return guard != null;
+    }
+
     /** Checks the gaps before the next event of a partition. */
-    Verdict check(int partitionId, @Nullable SequenceRange gaps, long readEnd, long watermark)
-            throws IOException {
+    Verdict check(int partitionId, @Nullable SequenceRange gaps, long readEnd) throws IOException {
         return gaps == null || guard == null
                 ? Verdict.PASS
-                : guard.check(partitionId, gaps, readEnd, watermark);
+                : guard.check(partitionId, gaps, readEnd);
     }
 
     /** Returns an event for {@link #check(ErasedEvent)}, or null if the event needs no check. */

@@ -31,7 +31,8 @@ public final class CompletenessGuard {
     /** By partition id, the judge for the holes of the last read. */
     private final Map<Integer, ReadJudge> judges = new HashMap<>();
 
-    private record ReadJudge(TrimJudge judge, long readEnd) {}
+    /** The watermark follows the read, because compaction may have applied a newer trim. */
+    private record ReadJudge(TrimJudge judge, long readEnd, long watermark) {}
 
     CompletenessGuard(GapCheck check, EventReader reader, TombstoneBudget budget) {
         this.check = check;
@@ -45,13 +46,11 @@ public final class CompletenessGuard {
      * Checks a range that starts and ends with a missing sequence.
      *
      * @param readEnd the first sequence that the consumer has not read, at least the hole's end
-     * @param watermark the watermark of that read
      */
-    public Verdict check(int partitionId, SequenceRange hole, long readEnd, long watermark)
-            throws IOException {
+    public Verdict check(int partitionId, SequenceRange hole, long readEnd) throws IOException {
         MissedTrimFinder finder = check.trimFinder(partitionId);
-        TrimJudge judge = judgeOfRead(partitionId, hole, readEnd);
-        if (!finder.readTombstones(reader, judge, hole, watermark, budget)) {
+        ReadJudge read = judgeOfRead(partitionId, hole, readEnd);
+        if (!finder.readTombstones(reader, read.judge, hole, read.watermark, budget)) {
             return Verdict.UNDECIDED;
         }
         StoredTombstone trim = finder.missedTrimAt(hole);
@@ -70,13 +69,13 @@ public final class CompletenessGuard {
                 : lost(partitionId, /* lostMillis= */ 0);
     }
 
-    private TrimJudge judgeOfRead(int partitionId, SequenceRange hole, long readEnd) {
+    private ReadJudge judgeOfRead(int partitionId, SequenceRange hole, long readEnd) {
         ReadJudge last = judges.get(partitionId);
         if (last == null || last.readEnd < hole.end()) {
-            last = new ReadJudge(newJudge(partitionId), readEnd);
+            last = new ReadJudge(newJudge(partitionId), readEnd, reader.watermark(partitionId));
             judges.put(partitionId, last);
         }
-        return last.judge;
+        return last;
     }
 
     private TrimJudge newJudge(int partitionId) {

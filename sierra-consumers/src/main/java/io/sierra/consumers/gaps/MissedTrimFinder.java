@@ -48,7 +48,7 @@ final class MissedTrimFinder {
      * Reads the tombstones that can concern a hole. Returns false if the budget has run out first,
      * in which case the next call continues.
      *
-     * @param watermark the watermark of the read that has found the hole
+     * @param watermark the partition's watermark after the read that has found the hole
      */
     boolean readTombstones(
             EventReader reader,

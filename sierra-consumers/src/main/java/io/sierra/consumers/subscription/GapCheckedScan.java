@@ -168,12 +168,11 @@ final class GapCheckedScan implements EventVisitor {
         cleared.clear();
         CompletenessGuard guard = check.newGuard(reader);
         int id = cursor.partitionId();
-        long watermark = reader.watermark(id); // compaction may have applied a newer trim
         for (Obstacle obstacle : found) {
             ErasedEvent erased = obstacle.erased();
             Verdict verdict =
                     erased == null
-                            ? guard.check(id, obstacle.range(), unread, watermark)
+                            ? guard.check(id, obstacle.range(), unread)
                             : guard.check(erased);
             if (cleared.isEmpty()) {
                 verdict.throwIfGap();

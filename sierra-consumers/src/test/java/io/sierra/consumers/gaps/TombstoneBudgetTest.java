@@ -62,7 +62,7 @@ final class TombstoneBudgetTest {
     private Verdict checkFirstHole(GapCheck check) throws IOException {
         EventReader reader = fixture.store.engine().reader();
         return new CompletenessGuard(check, reader, new TombstoneBudget(1))
-                .check(0, new SequenceRange(0, 1), 2, reader.watermark(0));
+                .check(0, new SequenceRange(0, 1), /* readEnd= */ 2);
     }
 
     private void delete(String name) throws IOException {

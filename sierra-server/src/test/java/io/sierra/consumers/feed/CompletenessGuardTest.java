@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.remote.NodeReader;
+import io.sierra.consumers.gaps.CompletenessGuard;
 import io.sierra.consumers.gaps.GapPolicy;
 import io.sierra.consumers.gaps.GapPolicy.Completeness;
 import io.sierra.consumers.gaps.RequiredEvents;
+import io.sierra.consumers.gaps.SequenceRange;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.consumer.FeedToken;
@@ -144,6 +146,26 @@ final class CompletenessGuardTest {
         assertThat(follow(reader, "cart-", 0)).containsExactly("1", "3", "5");
         policy = startingAt(lostMillis + 1, Completeness.STREAMS);
         assertThat(follow(reader, "cart-", 0)).containsExactly("1", "partition 0");
+    }
+
+    @Test
+    void trimThatIsCompactedDuringAPage_isAGap() throws IOException {
+        for (String stream : List.of("other-1", "kept-1", "cart-1", "other-1")) {
+            append(stream, 1);
+        }
+        fixture.store.trimAll(StreamId.of("other-1"));
+        EventReader reader = fixture.store.engine().reader();
+        RequiredEvents required =
+                RequiredEvents.of(StreamPrefixes.of("cart-"), List.of(), null, null);
+        CompletenessGuard guard =
+                session.gapCheck(policy, required, ConsumerClock.SYSTEM).newGuard(reader);
+        assertThat(guard.check(0, new SequenceRange(0, 1), /* readEnd= */ 2).mayPass()).isTrue();
+
+        fixture.store.trimAll(StreamId.of("cart-1"));
+        fixture.compact();
+
+        assertThat(guard.check(0, new SequenceRange(2, 4), /* readEnd= */ 5).error())
+                .contains("'cart-1'");
     }
 
     private static GapPolicy startingAt(long millis, Completeness completeness) {
