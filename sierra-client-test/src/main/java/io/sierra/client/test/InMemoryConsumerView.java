@@ -118,19 +118,26 @@ final class InMemoryConsumerView {
             return isMissingTrim(event)
                     ? gap(
                             "events of stream '%s' have expired before this consumer handled them"
-                                    .formatted(event.stream()))
+                                    .formatted(event.stream()),
+                            store.deletions.acceptanceMillis())
                     : null;
         }
         return isMissingErasure(event)
                 ? gap(
                         "event %s, version %d of stream '%s', was erased before this consumer handled it"
-                                .formatted(event.originalName(), event.version(), event.stream()))
+                                .formatted(event.originalName(), event.version(), event.stream()),
+                        acceptanceOfErasure(event))
                 : null;
     }
 
-    private String gap(String cause) {
+    private long acceptanceOfErasure(InMemoryEvent event) {
+        long oldMillis = store.deletions.acceptanceMillis() - ERASE_DELAY_MILLIS / 2;
+        return Math.max(store.deletions.erasureMillisOf(event), oldMillis);
+    }
+
+    private static String gap(String cause, long acceptanceMillis) {
         return "EXPIRED %s; to accept this gap, pass ALLOWEXPIRED %s"
-                .formatted(cause, Instant.ofEpochMilli(store.deletions.acceptanceMillis()));
+                .formatted(cause, Instant.ofEpochMilli(acceptanceMillis));
     }
 
     private boolean isChecked(InMemoryEvent event) {

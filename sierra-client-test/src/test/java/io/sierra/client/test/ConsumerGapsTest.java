@@ -29,6 +29,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -39,6 +40,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -166,7 +168,7 @@ class ConsumerGapsTest {
                     case "tag" -> orders.follow().tag("a");
                     default -> orders.follow();
                 };
-        AtomicReference<Positions> saved = new AtomicReference<>();
+        AtomicReference<@Nullable Positions> saved = new AtomicReference<>();
         try (Subscription running = follow(following.onCaughtUp(saved::set))) {
             Appended deleted = append("order-{a}2", PLACED);
             delete("order-{a}2");
@@ -175,7 +177,7 @@ class ConsumerGapsTest {
             append("order-{a}2~", PLACED); // makes it report its positions at once
             ProcessorTest.await(() -> saved.get() != null);
         }
-        String checkpoint = saved.get().toCheckpoint();
+        String checkpoint = Objects.requireNonNull(saved.get()).toCheckpoint();
         assertThat(checkpoint).doesNotContain("@");
         seen.remove("order-{a}2~");
 

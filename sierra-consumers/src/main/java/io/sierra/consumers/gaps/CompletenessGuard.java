@@ -55,7 +55,7 @@ public final class CompletenessGuard {
         }
         StoredTombstone trim = finder.missedTrimAt(hole);
         if (trim != null) {
-            return expired(trim);
+            return expired(required.describe(trim), trim);
         }
         long searchEnd = Math.min(readEnd, hole.end() + LOSS_LOOKAHEAD);
         ExpiredRange loss = findLoss(partitionId, lossSearches.get(partitionId), hole, searchEnd);
@@ -120,7 +120,17 @@ public final class CompletenessGuard {
         return gap(
                 "event %s, version %d of stream '%s', was erased before this consumer handled it"
                         .formatted(event.name(), event.version(), event.stream()),
-                /* causeMillis= */ 0);
+                acceptanceOf(event));
+    }
+
+    private long acceptanceOf(ErasedEvent event) throws IOException {
+        StoredTombstone erasure =
+                TombstoneScan.findNewest(
+                        reader, event.partitionId(), event.sequence(), each -> each.erases(event));
+        long nowMillis = check.clock().millis();
+        return erasure == null || erasure.timeMillis() <= policy.allowedMillis()
+                ? nowMillis
+                : policy.acceptanceOfErasure(erasure.timeMillis(), nowMillis);
     }
 
     /**
@@ -142,7 +152,7 @@ public final class CompletenessGuard {
                                 each.tombstone().mayCoverStream(stream)
                                         && judge.isMissed(each, range));
         if (trim != null) {
-            return missed("stream '" + stream + "' have expired", trim.timeMillis());
+            return expired("stream '" + stream + "'", trim);
         }
         ExpiredRange loss = findLoss(partitionId, /* previous= */ null, range, range.end());
         return isGap(loss, range) ? lost(partitionId, loss.lostMillis()) : Verdict.PASS;
@@ -164,24 +174,26 @@ public final class CompletenessGuard {
                             int id = each.tombstone().partitionId();
                             return newJudge(id).isMissed(each, new SequenceRange(0, positions[id]));
                         });
-        return trim == null ? Verdict.PASS : expired(trim);
+        return trim == null ? Verdict.PASS : expired(required.describe(trim), trim);
     }
 
-    private Verdict expired(StoredTombstone trim) {
-        return missed(required.describe(trim) + " have expired", trim.timeMillis());
+    private Verdict expired(String streams, StoredTombstone trim) {
+        return gap(
+                "events of " + streams + " have expired before this consumer handled them",
+                policy.acceptanceOfTrim(trim.timeMillis(), check.clock().millis()));
     }
 
+    /** Names the current time, because one repair leaves losses in many partitions. */
     private Verdict lost(int partitionId, long lostMillis) {
-        return missed("partition " + partitionId + " were lost", lostMillis);
+        return gap(
+                "events of partition "
+                        + partitionId
+                        + " were lost before this consumer handled them",
+                Math.max(lostMillis, check.clock().millis()));
     }
 
-    private Verdict missed(String what, long causeMillis) {
-        return gap("events of " + what + " before this consumer handled them", causeMillis);
-    }
-
-    /** Names the current time, so that one acceptance covers all gaps that exist now. */
-    private Verdict gap(String cause, long causeMillis) {
-        Instant now = Instant.ofEpochMilli(Math.max(check.clock().millis(), causeMillis));
-        return Verdict.ofGap(cause + "; to accept this gap, pass ALLOWEXPIRED " + now);
+    private static Verdict gap(String cause, long acceptanceMillis) {
+        Instant acceptance = Instant.ofEpochMilli(acceptanceMillis);
+        return Verdict.ofGap(cause + "; to accept this gap, pass ALLOWEXPIRED " + acceptance);
     }
 }

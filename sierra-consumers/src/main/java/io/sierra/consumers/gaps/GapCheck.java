@@ -20,8 +20,8 @@ public final class GapCheck {
     /** The tombstones that one guard reads, which takes well under a second. */
     private static final int TOMBSTONES_PER_PAGE = 50_000;
 
-    /** The approximate heap of one finder. */
-    private static final int FINDER_BYTES = 250;
+    /** The approximate heap of one finder, and of each erasure that it remembers. */
+    private static final int ENTRY_BYTES = 400;
 
     private final GapPolicy policy;
     private final RequiredEvents required;
@@ -78,7 +78,9 @@ public final class GapCheck {
 
     /** Returns the approximate memory use. */
     public long sizeBytes() {
-        return (long) FINDER_BYTES * (1 + trimFinders.size() + erasureFinders.size());
+        long erasures =
+                erasureFinders.values().stream().mapToLong(LaterErasureFinder::erasureCount).sum();
+        return ENTRY_BYTES * (1 + erasures + trimFinders.size() + erasureFinders.size());
     }
 
     GapPolicy policy() {

@@ -10,9 +10,14 @@ import io.sierra.storage.read.ScanRange;
  * @param deliveryMillis trims from this time on do not hide their events; {@link
  *     ScanRange#NO_START} if all trims do
  * @param allowedMillis the consumer accepts the deletions and losses up to this time, inclusive
+ * @param eraseDelayMillis how long compaction waits; 0 if the consumer has no start
  */
 public record GapPolicy(
-        Completeness completeness, long startMillis, long deliveryMillis, long allowedMillis) {
+        Completeness completeness,
+        long startMillis,
+        long deliveryMillis,
+        long allowedMillis,
+        long eraseDelayMillis) {
     /** The {@link #allowedMillis} of a consumer that accepts no gap. */
     public static final long ALLOWS_NONE = -1;
 
@@ -35,7 +40,12 @@ public record GapPolicy(
 
     /** Returns the policy of a consumer from which all trims hide their events. */
     public static GapPolicy withoutStart(Completeness completeness, long allowedMillis) {
-        return new GapPolicy(completeness, /* startMillis= */ 0, ScanRange.NO_START, allowedMillis);
+        return new GapPolicy(
+                completeness,
+                /* startMillis= */ 0,
+                ScanRange.NO_START,
+                allowedMillis,
+                /* eraseDelayMillis= */ 0);
     }
 
     /**
@@ -49,7 +59,7 @@ public record GapPolicy(
                         && millis - eraseDelayMillis < allowedMillis
                         && allowedMillis < millis;
         long delivery = needsEarlierEvents() && isAcceptanceRecent ? allowedMillis : millis;
-        return new GapPolicy(completeness, millis, delivery, allowedMillis);
+        return new GapPolicy(completeness, millis, delivery, allowedMillis, eraseDelayMillis);
     }
 
     public boolean isChecked() {
@@ -63,6 +73,25 @@ public record GapPolicy(
     /** Returns the time before which no trim or loss is a gap. */
     long firstGapMillis() {
         return needsEarlierEvents() ? allowedMillis + 1 : Math.max(allowedMillis + 1, startMillis);
+    }
+
+    /**
+     * Returns the time that accepts the gap of an erasure. It also covers all deletions older than
+     * half the delay, so that they need only one acceptance, but no recent ones after this one.
+     */
+    long acceptanceOfErasure(long erasureMillis, long nowMillis) {
+        return Math.max(erasureMillis, nowMillis - eraseDelayMillis / 2);
+    }
+
+    /**
+     * Likewise for a trim. If a recent trim is a gap, so are the others up to now: they precede the
+     * start, or a full disk or a restore has removed their events.
+     */
+    long acceptanceOfTrim(long trimMillis, long nowMillis) {
+        long oldMillis = nowMillis - eraseDelayMillis / 2;
+        return deliveryMillis <= trimMillis && trimMillis <= oldMillis
+                ? oldMillis
+                : Math.max(trimMillis, nowMillis);
     }
 
     /** Returns true if a trim at this time is no gap, provided that its stream has been deleted. */

@@ -1,7 +1,5 @@
 package io.sierra.consumers.gaps;
 
-import io.sierra.storage.erase.Tombstone;
-import io.sierra.storage.erase.TombstonePayload;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -14,7 +12,7 @@ final class LaterErasureFinder {
 
     private final long allowedMillis;
     private final RequiredEvents required;
-    private List<Tombstone> erasures = List.of();
+    private List<StoredTombstone> erasures = List.of();
 
     /** The tombstones in this half-open range of sequences have been read. */
     private long readFrom = Long.MAX_VALUE;
@@ -33,12 +31,20 @@ final class LaterErasureFinder {
         }
         readFrom = event.sequence();
         readErasures(reader, event.partitionId());
-        return erasures.size() > MAX_ERASURES
-                || erasures.stream().anyMatch(erasure -> covers(erasure, event));
+        for (StoredTombstone erasure : erasures) {
+            if (erasure.erases(event)) {
+                return true;
+            }
+        }
+        return erasures.size() > MAX_ERASURES;
+    }
+
+    int erasureCount() {
+        return erasures.size();
     }
 
     private void readErasures(EventReader reader, int partitionId) throws IOException {
-        List<Tombstone> found = new ArrayList<>(erasures);
+        List<StoredTombstone> found = new ArrayList<>(erasures);
         readTo =
                 TombstoneScan.visitAll(
                         reader,
@@ -46,9 +52,7 @@ final class LaterErasureFinder {
                         readTo,
                         each -> {
                             if (isLaterErasure(each)) {
-                                found.add(
-                                        TombstonePayload.extendToRequestedRange(
-                                                each.tombstone(), each.payload()));
+                                found.add(each);
                             }
                             return found.size() <= MAX_ERASURES;
                         });
@@ -60,11 +64,5 @@ final class LaterErasureFinder {
                 && each.timeMillis() > allowedMillis
                 && each.range().end() > readFrom
                 && required.includesStream(each.tombstone().streamId());
-    }
-
-    private static boolean covers(Tombstone erasure, ErasedEvent event) {
-        return erasure.streamId().equals(event.stream())
-                && erasure.firstVersion() <= event.version()
-                && event.version() <= erasure.lastVersion();
     }
 }

@@ -41,6 +41,8 @@ final class CompleteFeedTest {
         server =
                 new RealServer(settings -> {
                     settings.clock = clock;
+                    settings.deadlines =
+                            settings.deadlines.withClock(clock); // timestamps the events
                     settings.consumerClock =
                             new ConsumerClock() {
                                 @Override
@@ -237,6 +239,40 @@ final class CompleteFeedTest {
                 .startsWith("EXPIRED event Kept, version 1 of stream 'cart-2{a}', was erased");
         assertThat(client.drain("", carts(history + " " + acceptanceOf(error))).events()).isEmpty();
         assertThat(client.drain("", carts(history + " ALLOWEXPIRED ALL")).events()).isEmpty();
+    }
+
+    @Test
+    void acceptanceOfAnErasure_coversOldErasures_butNoRecentLaterOne() throws IOException {
+        client.append(CART, "Old", "Older", "First", "Second");
+        deleteEvents("EERASE", CART, 0, 0);
+        deleteEvents("EERASE", CART, 1, 1);
+        clock.shift(Duration.ofHours(1));
+        deleteEvents("EERASE", CART, 2, 2);
+        deleteEvents("EERASE", CART, 3, 3);
+
+        String options = "COMPLETE HISTORY";
+        for (String name : List.of("Old", "First", "Second")) {
+            String error = errorOfCarts("", options);
+            assertThat(error).startsWith("EXPIRED event " + name + ",");
+            options = "COMPLETE HISTORY " + acceptanceOf(error);
+        }
+        assertThat(client.drain("", carts(options)).names()).hasSize(4).containsOnly("$erased");
+    }
+
+    @Test
+    @SystemTest
+    void acceptanceOfATrim_doesNotCoverARecentOne_thatIsCompactedLater() throws Exception {
+        String token = client.drain("", carts("COMPLETE")).token();
+        client.append(CART, "Missed");
+        client.append("cart-2{a}", "MissedLater");
+        delete(CART);
+        compact();
+        delete("cart-2{a}");
+
+        String accepting = acceptanceOf(errorOfCarts(token, "COMPLETE"));
+        assertThat(client.drain(token, carts(accepting)).names()).containsExactly("MissedLater");
+        compact();
+        assertThat(errorOfCarts(token, accepting)).contains("'cart-2{a}'");
     }
 
     @Test

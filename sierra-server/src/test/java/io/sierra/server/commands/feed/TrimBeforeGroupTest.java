@@ -240,7 +240,7 @@ final class TrimBeforeGroupTest {
         InvocationHandler handler =
                 (_, method, arguments) ->
                         method.getName().equals("deliversTrims")
-                                ? Boolean.FALSE
+                                ? false
                                 : method.invoke(server.node(), arguments);
         StreamId cart = StreamId.of("cart");
 
