@@ -183,7 +183,7 @@ public final class RetentionManager implements AutoCloseable {
             throw new RetentionException(
                     new Failure.InvalidArgument(
                             "IDLE needs SierraDB 0.12.0 on every node: finish the upgrade, and"
-                                + " start any stopped node"));
+                                    + " start any stopped node"));
         }
         change(SystemStreamKind.Names.RULE_SET, rules -> rules.with(rule), user);
         LOG.info(

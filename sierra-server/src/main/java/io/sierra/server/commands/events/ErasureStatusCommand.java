@@ -87,7 +87,7 @@ final class ErasureStatusCommand implements ServerCommand.NonTransactional {
                             LatestEnd.awaitWatermark(node, key));
             return finder.hasReceiptOfErasedEvent()
                     ? "receipts of erased events remain: repeat the erasure, with a new EVENT_ID or"
-                          + " without one"
+                            + " without one"
                     : null;
         } catch (IOException e) {
             return "the receipts of the stream cannot be checked: " + e.getMessage();

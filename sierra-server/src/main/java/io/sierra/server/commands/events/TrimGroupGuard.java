@@ -150,19 +150,19 @@ final class TrimGroupGuard {
         return switch (cause) {
             case null ->
                     "Entries are undelivered or pending in %s: try again after XACK, or remove an"
-                        + " unused group with XGROUP DESTROY";
+                            + " unused group with XGROUP DESTROY";
             case NO_MEMBER ->
                     "No member is running in %s: start one, or remove an unused group with EGROUP"
-                        + " <group> DELETE";
+                            + " <group> DELETE";
             case PARKED ->
                     "The stream is parked in %s: resume it with EGROUP <group> RETRY <stream> or"
-                        + " EGROUP <group> SKIP <stream>";
+                            + " EGROUP <group> SKIP <stream>";
             case DELAYED ->
                     "The stream waits for a retry in %s: try again after that retry, or start it"
-                        + " with EGROUP <group> RETRY <stream>";
+                            + " with EGROUP <group> RETRY <stream>";
             case OLD_BACKLOG ->
                     "The backlog of %s is older than half of erase.delay_ms: try again once it is"
-                        + " handled, or raise erase.delay_ms";
+                            + " handled, or raise erase.delay_ms";
             case NO_REPORT ->
                     "A node has not reported the progress of its members of %s: try again";
             case OLD_RELEASE ->
@@ -170,19 +170,19 @@ final class TrimGroupGuard {
                         + " SierraDB 0.12.0 on every node: try again later, or finish the upgrade";
             case DISPOSABLE_STREAM ->
                     "Events are unacknowledged in %s, and receipts and system streams are never"
-                        + " delivered after a trim: try again later";
+                            + " delivered after a trim: try again later";
             case FILTER_ON_TRIAL ->
                     "The filter of %s was changed without a higher FILTERVERSION: run a member"
-                        + " until it acknowledges an event or a minute has passed";
+                            + " until it acknowledges an event or a minute has passed";
             case FILTER_ROLLED_BACK ->
                     "The filter of %s is rolled back, and only its newer version selects the"
-                        + " events: run that FILTERVERSION again";
+                            + " events: run that FILTERVERSION again";
             case STATE_EXCEEDS_HEAP ->
                     "The state of %s has too many parked and delayed streams for this node to load:"
-                        + " raise SIERRA_HEAP";
+                            + " raise SIERRA_HEAP";
             case STATE_UNUSABLE ->
                     "The state of %s is lost or too large to load: remove the group with EGROUP"
-                        + " <group> DELETE";
+                            + " <group> DELETE";
         };
     }
 

@@ -110,7 +110,7 @@ final class SubscriptionOptionParser {
             throw words.unexpectedArgumentError(
                     isForPartitions
                             ? "CAUGHTUP, HEARTBEAT, NAMES, STREAMPREFIX, FORMAT, PUSH, GROUP,"
-                                  + " SINCE, COMPLETE, ALLOWEXPIRED or PARTITION_KEY"
+                                    + " SINCE, COMPLETE, ALLOWEXPIRED or PARTITION_KEY"
                             : "CAUGHTUP, HEARTBEAT, NAMES, STREAMPREFIX, FORMAT, PUSH or GROUP");
         }
     }
