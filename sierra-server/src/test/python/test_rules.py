@@ -22,6 +22,12 @@ client = Redis.from_url(os.environ["STORE_URL"], protocol=3, socket_timeout=15)
 decide = Store(client, timeout=240).decide  # a restart on a busy machine can take long
 
 
+def erase(stream: str) -> None:
+    """Logs in as the checklist's administrator, because the application may not erase."""
+    with Redis.from_url(os.environ["STORE_URL"].replace("shop", "admin"), protocol=3) as admin:
+        Store(admin).erase(stream)
+
+
 class Rules(unittest.TestCase):
     def test_enrollment(self) -> None:
         self.assertEqual(decide(enroll, "ada", "a"), "unknown course or student")
@@ -39,7 +45,7 @@ class Rules(unittest.TestCase):
         self.assertEqual(decide(enroll, "bob", "a"), "the course is full")
 
         for stream in ("student-ada", "email-x", "seat-a/ada"):
-            saga.store.erase(stream + ":{school}")
+            erase(stream + ":{school}")
         self.assertEqual(decide(enroll, "bob", "a"), "the course is full")
         self.assertEqual(decide(register, "eve", "x"), "the address is taken")
 
@@ -62,7 +68,7 @@ class Rules(unittest.TestCase):
         self.assertFalse(saga.sign_up("email-1", "user-4"))
         self.assertFalse(saga.sign_up("email-2", "user-4"))
 
-        saga.store.erase("email-2")
+        erase("email-2")
         self.assertFalse(saga.sign_up("email-2", "user-4"))
 
 
