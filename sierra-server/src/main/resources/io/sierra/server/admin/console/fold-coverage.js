@@ -13,9 +13,6 @@ import {counted} from './text.js';
 
 /** @typedef {{call: (...words: unknown[]) => Promise<any>}} Client */
 
-/** Makes EFEED return no events. With a name, the server skips the events by its index. */
-export const NO_EVENTS = ['NAMES', 1, '$console-no-event'];
-
 /** Only a permission for all streams covers this prefix. */
 const ARBITRARY_PREFIX = '*';
 
@@ -145,7 +142,7 @@ export class FoldCoverage {
 
     async #hasGap() {
         const {prefix, since} = this.#scope;
-        const filter = [...prefix ? ['STREAMPREFIX', prefix] : [], ...NO_EVENTS, 'COMPLETE'];
+        const filter = [...prefix ? ['STREAMPREFIX', prefix] : [], 'COMPLETE', 'DRYRUN'];
         try {
             let page = await this.#client.call('EFEED', ...since ? ['FROM', 'TIME', new Date(since).toJSON()] : [], ...filter);
             while (!page.caught_up && !this.#isStopped) {

@@ -1,9 +1,11 @@
 import {contentOf} from './content.js';
 import {explain, explainUnreadable, isPrefixDenial} from './errors.js';
 import {eventOf} from './events.js';
-import {NO_EVENTS} from './fold-coverage.js';
 import {Repetition} from './repetition.js';
 import {TOMBSTONE_STREAM} from './tombstones.js';
+
+/** Makes EFEED return no events. With a name, the server skips the events by its index. */
+const NO_EVENTS = ['NAMES', 1, '$console-no-event'];
 
 /** Polls for the erasures and stream deletions in a scope. The token of the feed outlives a lost connection. */
 export class FoldErasures {
