@@ -144,7 +144,7 @@ public final class ReceiptFinder {
                                     watermark,
                                     this::visit);
                     count = Math.min(4 * count, MAX_PAGE_EVENTS);
-                } while (next != ScanRange.NO_MORE && goesOn());
+                } while (next != ScanRange.NO_MORE && shouldContinue());
             } catch (CorruptSegmentException _) {
                 // Only other transactions follow, because a transaction is stored in one frame.
             }
@@ -188,7 +188,7 @@ public final class ReceiptFinder {
             found.add(Receipt.of(event));
             selected = null;
         }
-        return goesOn();
+        return shouldContinue();
     }
 
     private void visitStreamEvent(EventView event) {
@@ -211,7 +211,7 @@ public final class ReceiptFinder {
         return !isOfLaterTransaction && lastVersionIn(event) == latest.version();
     }
 
-    private boolean goesOn() {
+    private boolean shouldContinue() {
         return !isFull() && (selected != null || unrelated < MAX_UNRELATED);
     }
 

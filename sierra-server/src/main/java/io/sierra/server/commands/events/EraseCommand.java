@@ -109,11 +109,13 @@ final class EraseCommand implements ServerCommand.NonTransactional {
             User limits = account == null ? null : account.userIfRestricted();
             SnapshotEraser snapshots = new SnapshotEraser(node, user, limits, under(keyed.key()));
             ReceiptEraser receiptEraser = new ReceiptEraser(node, user, limits, under(keyed.key()));
+            boolean[] isRetry = {true};
             Stored stored =
                     keyed.appendTombstone(
                             node,
                             user,
                             (reader, partitionId, watermark, _) -> {
+                                isRetry[0] = false;
                                 NewTombstone tombstone =
                                         tombstoneOf(factory, partitionId, watermark, user);
                                 erasesDeadline =
@@ -129,12 +131,26 @@ final class EraseCommand implements ServerCommand.NonTransactional {
                             });
             if (stored != null) {
                 snapshots.eraseAfterStream(stored);
+                if (isRetry[0]) {
+                    receipts = recheckReceipts(keyed.key(), stored, user, limits);
+                }
                 if (!receipts.remaining().isEmpty()) {
                     stored.awaitVisibleOnAllNodes(node);
                     throw receiptEraser.errorFor(receipts);
                 }
             }
             return stored;
+        }
+
+        /** Counts the unchecked events of a retry, whose client may have missed the first reply. */
+        private ReceiptEraser.Outcome recheckReceipts(
+                PartitionKey key, Stored stored, String user, @Nullable User limits)
+                throws IOException {
+            StreamErasure erased =
+                    new StreamErasure(request.streamId(), key, first, stored.lastVersion());
+            int partitionId = stored.partitionId();
+            return new ReceiptEraser(node, user, limits, erased)
+                    .erase(partitionId, node.reader().watermark(partitionId));
         }
 
         /**
