@@ -29,6 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,8 +81,16 @@ final class ReplicatedLogsTest {
             append(PARTITION, payload);
         }
 
+        /** Waits while the background threads have too many indexes to write. */
         void append(int partitionId, String payload) {
-            assertThat(tryAppend(partitionId, payload)).isInstanceOf(AppendResult.Appended.class);
+            AppendResult result = tryAppend(partitionId, payload);
+            long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+            while (result instanceof AppendResult.Refused(Failure.MailboxFull _)
+                    && System.nanoTime() - deadlineNanos < 0) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+                result = tryAppend(partitionId, payload);
+            }
+            assertThat(result).isInstanceOf(AppendResult.Appended.class);
         }
 
         private AppendResult tryAppend(int partitionId, String payload) {
