@@ -279,7 +279,7 @@ public final class Subscription implements SubscriptionController {
 
         private boolean isInTask;
 
-        /** Whether a gap has stopped the delivery for good. Tasks still run. */
+        /** Whether a gap has permanently stopped the delivery. Tasks still run. */
         private boolean isAtGap;
 
         DeliveryPump(

@@ -114,7 +114,7 @@ final class IdleRetentionTask {
         return hasMore;
     }
 
-    /** Begins a pass over the partitions that are due; returns false if there are none. */
+    /** Begins a pass for the partitions that are due; returns false if there are none. */
     private boolean beginPass(RetentionPolicy rule, long nowMillis) throws IOException {
         Map<Integer, Long> agedEnds = new HashMap<>();
         Map<PolicyPartition, Visit> nextVisits = new HashMap<>();
