@@ -44,7 +44,6 @@ public final class ClusterAdmin implements TopologyAdmin {
     private final Membership membership;
     private final TopologyAgreement topology;
     private final TopologyPlanner planner;
-    private final ProtocolVersionAgreement protocols;
     private final PartitionMetadataCache known;
     private final Supplier<MembershipView> nodes;
     private final Runnable reconcile;
@@ -56,7 +55,6 @@ public final class ClusterAdmin implements TopologyAdmin {
             ClusterThread thread,
             Membership membership,
             TopologyAgreement topology,
-            ProtocolVersionAgreement protocols,
             PartitionMetadataCache known,
             Supplier<MembershipView> nodes,
             Runnable reconcile) {
@@ -66,7 +64,6 @@ public final class ClusterAdmin implements TopologyAdmin {
         this.membership = membership;
         this.topology = topology;
         this.planner = new TopologyPlanner(membership, topology);
-        this.protocols = protocols;
         this.known = known;
         this.nodes = nodes;
         this.reconcile = reconcile;
@@ -94,11 +91,6 @@ public final class ClusterAdmin implements TopologyAdmin {
     @Override
     public CellLayout cells() {
         return nodes.get().cells();
-    }
-
-    @Override
-    public boolean isProtocolConfirmed(int protocol) throws IOException {
-        return thread.call(() -> protocols.includes(protocol));
     }
 
     @Override

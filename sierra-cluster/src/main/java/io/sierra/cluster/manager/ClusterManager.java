@@ -298,7 +298,6 @@ public final class ClusterManager {
                 thread,
                 membership,
                 topology,
-                protocols,
                 known,
                 this::membershipView,
                 this::reconcile);

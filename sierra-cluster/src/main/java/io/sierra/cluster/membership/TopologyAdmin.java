@@ -31,11 +31,6 @@ public interface TopologyAdmin {
     /** Returns the cells of the cluster, or why it has none. */
     CellLayout cells();
 
-    /**
-     * Returns true if every node, even one that is down, has confirmed a protocol version. Blocks.
-     */
-    boolean isProtocolConfirmed(int protocol) throws IOException;
-
     /** Returns true if another member has a drill mark that this node does not adopt. Blocks. */
     boolean hasPeerInRestoreDrill() throws IOException;
 

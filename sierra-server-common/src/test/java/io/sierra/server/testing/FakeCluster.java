@@ -150,11 +150,6 @@ public final class FakeCluster implements Cluster {
         }
 
         @Override
-        public boolean isProtocolConfirmed(int protocol) {
-            return true;
-        }
-
-        @Override
         public boolean hasPeerInRestoreDrill() {
             return false;
         }
