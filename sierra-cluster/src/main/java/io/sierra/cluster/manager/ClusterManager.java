@@ -233,7 +233,7 @@ public final class ClusterManager {
                         admission,
                         monitors.clocks(),
                         monitors.lags());
-        this.admin = newAdmin(membership, topology, protocols);
+        this.admin = newAdmin(membership, topology);
         this.resizes = new ResizeCoordinator(options, device, membership, targets, handshakes);
         this.restore =
                 new RestoreCoordinator(
@@ -290,8 +290,7 @@ public final class ClusterManager {
                 runtime.clock().millis());
     }
 
-    private ClusterAdmin newAdmin(
-            Membership membership, TopologyAgreement topology, ProtocolVersionAgreement protocols) {
+    private ClusterAdmin newAdmin(Membership membership, TopologyAgreement topology) {
         return new ClusterAdmin(
                 options,
                 partitioning.partitionCount(),
