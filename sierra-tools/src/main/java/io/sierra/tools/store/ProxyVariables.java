@@ -1,8 +1,10 @@
 package io.sierra.tools.store;
 
 import io.sierra.storage.meta.WrongSettingException;
+import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URL;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -16,8 +18,8 @@ import java.util.stream.Stream;
 record ProxyVariables(Map<String, String> environment) {
     private static final Set<String> PROXY_SCHEMES = Set.of("http", "https");
 
-    /** Returns the URL of the proxy, or empty for a direct connection. */
-    Optional<URI> proxyFor(URI request) throws WrongSettingException {
+    /** Returns the proxy, or empty for a direct connection. */
+    Optional<HttpProxy> proxyFor(URI request) throws WrongSettingException {
         String variable = nameOf(request.getScheme() + "_proxy");
         String value = environment.getOrDefault(variable, "").strip();
         if (value.isEmpty() || isExcluded(request)) {
@@ -43,13 +45,13 @@ record ProxyVariables(Map<String, String> environment) {
                         .anyMatch(suffix -> host.endsWith(suffix) || hostAndPort.endsWith(suffix));
     }
 
-    private static URI parse(String variable, String value) throws WrongSettingException {
+    private static HttpProxy parse(String variable, String value) throws WrongSettingException {
         try {
-            URI proxy = new URI(value.contains("://") ? value : "http://" + value);
-            if (proxy.getHost() != null && PROXY_SCHEMES.contains(proxy.getScheme())) {
-                return proxy;
+            URL url = new URI(value.contains("://") ? value : "http://" + value).toURL();
+            if (!url.getHost().isEmpty() && PROXY_SCHEMES.contains(url.getProtocol())) {
+                return HttpProxy.of(url);
             }
-        } catch (URISyntaxException _) {
+        } catch (URISyntaxException | MalformedURLException | IllegalArgumentException _) {
             // The exception's message would show the password.
         }
         throw new WrongSettingException(

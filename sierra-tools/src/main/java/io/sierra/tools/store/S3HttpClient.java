@@ -1,7 +1,6 @@
 package io.sierra.tools.store;
 
 import io.sierra.storage.meta.WrongSettingException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +40,8 @@ final class S3HttpClient implements SdkHttpClient {
 
     private final Builder settings;
     private final AttributeMap defaults;
-    private final Map<Optional<URI>, SdkHttpClient> clientsByProxy = new ConcurrentHashMap<>();
+    private final Map<Optional<HttpProxy>, SdkHttpClient> clientsByProxy =
+            new ConcurrentHashMap<>();
 
     private S3HttpClient(Builder settings, AttributeMap defaults) {
         this.settings = settings;
@@ -51,39 +51,28 @@ final class S3HttpClient implements SdkHttpClient {
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
         try {
-            Optional<URI> proxy = settings.proxies().proxyFor(request.httpRequest().getUri());
-            return clientsByProxy.computeIfAbsent(proxy, this::create).prepareRequest(request);
+            Optional<HttpProxy> proxy = settings.proxies().proxyFor(request.httpRequest().getUri());
+            ExecutableHttpRequest prepared =
+                    clientsByProxy.computeIfAbsent(proxy, this::create).prepareRequest(request);
+            return proxy.isPresent() ? new ProxiedRequest(prepared, proxy.get()) : prepared;
         } catch (WrongSettingException e) {
             throw NonRetryableException.create(e.getMessage(), e);
         }
     }
 
-    private SdkHttpClient create(Optional<URI> proxy) {
+    private SdkHttpClient create(Optional<HttpProxy> proxy) {
         ProxyConfiguration.Builder configuration =
                 ProxyConfiguration.builder()
                         .useSystemPropertyValues(false)
                         .useEnvironmentVariableValues(false);
-        proxy.ifPresent(url -> configure(configuration, url));
+        proxy.ifPresent(selected -> selected.configure(configuration));
         return Apache5HttpClient.builder()
                 .proxyConfiguration(configuration.build())
+                .dnsResolver(proxy.map(HttpProxy::resolver).orElse(null))
                 .connectionTimeout(CONNECT_TIMEOUT)
                 .socketTimeout(ATTEMPT_TIMEOUT)
                 .tlsTrustManagersProvider(settings::trust)
                 .buildWithDefaults(defaults);
-    }
-
-    private static void configure(ProxyConfiguration.Builder configuration, URI proxy) {
-        int defaultPort = proxy.getScheme().equals("https") ? 443 : 80;
-        int port = proxy.getPort() < 0 ? defaultPort : proxy.getPort();
-        configuration.endpoint(
-                URI.create(proxy.getScheme() + "://" + proxy.getHost() + ":" + port));
-        if (proxy.getUserInfo() != null) {
-            String[] login = proxy.getUserInfo().split(":", 2);
-            configuration
-                    .username(login[0])
-                    .password(login.length > 1 ? login[1] : "")
-                    .preemptiveBasicAuthenticationEnabled(true);
-        }
     }
 
     @Override

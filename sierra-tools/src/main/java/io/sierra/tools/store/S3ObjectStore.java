@@ -12,12 +12,15 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -288,23 +291,15 @@ record S3ObjectStore(S3Client client, String bucket, String prefix, S3OutageRetr
         if (cause.getCause() instanceof WrongSettingException wrongSetting) {
             return wrongSetting;
         }
+        Optional<String> rejection = rejectionOf(cause);
         String reason =
-                switch (cause) {
-                    case NoSuchBucketException _ -> "the bucket " + bucket + " does not exist";
-                    case S3Exception rejection -> reasonOf(rejection);
-                    case SdkException _ when S3TrustManagerFactory.isRejection(cause) ->
-                            "the certificate of %s is not trusted: %s; for a private certificate authority, set %s to its PEM file"
-                                    .formatted(
-                                            endpoint(),
-                                            cause.rawMessage(),
-                                            S3TrustManagerFactory.VARIABLE);
-                    default -> "no reply from " + endpoint() + ": " + cause.rawMessage();
-                };
+                rejection.orElseGet(
+                        () -> "no reply from " + endpoint() + ": " + cause.rawMessage());
         String message =
                 "cannot %s %s: %s".formatted(verb, describe(key), reason.replaceAll("\\s+", " "));
         int status = status(cause);
         boolean isOutage =
-                (status == 0 && !S3TrustManagerFactory.isRejection(cause))
+                rejection.isEmpty()
                         || status == 408
                         || status == 429
                         || (status >= 500 && status != NOT_IMPLEMENTED);
@@ -312,6 +307,30 @@ record S3ObjectStore(S3Client client, String bucket, String prefix, S3OutageRetr
                 isOutage ? new StorageUnavailableException(message) : new IOException(message);
         failure.initCause(cause);
         return failure;
+    }
+
+    /**
+     * Returns why S3, a proxy or the check of the certificate has rejected a request, if one has.
+     */
+    private Optional<String> rejectionOf(@Nullable Throwable failure) {
+        return switch (failure) {
+            case null -> Optional.empty();
+            case NoSuchBucketException _ -> Optional.of("the bucket " + bucket + " does not exist");
+            case S3Exception rejection -> Optional.of(reasonOf(rejection));
+            case ProxiedRequest.RejectedException _ -> Optional.ofNullable(failure.getMessage());
+            case SSLPeerUnverifiedException _ ->
+                    Optional.of(
+                            "the certificate of %s is for another name: %s; use a name of the certificate in AWS_ENDPOINT_URL"
+                                    .formatted(endpoint(), failure.getMessage()));
+            case CertificateException _ ->
+                    Optional.of(
+                            "the certificate of %s is not trusted: %s; for a private certificate authority, set %s to its PEM file"
+                                    .formatted(
+                                            endpoint(),
+                                            failure.getMessage(),
+                                            S3TrustManagerFactory.VARIABLE));
+            default -> rejectionOf(failure.getCause());
+        };
     }
 
     private String endpoint() {

@@ -69,10 +69,4 @@ final class S3TrustManagerFactory {
         }
         return certificates;
     }
-
-    /** Returns true if a request failed because the endpoint's certificate was not accepted. */
-    static boolean isRejection(@Nullable Throwable failure) {
-        return failure != null
-                && (failure instanceof CertificateException || isRejection(failure.getCause()));
-    }
 }

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 
 final class ProxyVariablesTest {
     private static final String SECURE = "https://s3.example.test:9000/backups";
@@ -19,7 +20,7 @@ final class ProxyVariablesTest {
     private static String proxyFor(String url, Map<String, String> environment) throws IOException {
         return new ProxyVariables(environment)
                 .proxyFor(URI.create(url))
-                .map(URI::toString)
+                .map(HttpProxy::toString)
                 .orElse(DIRECT);
     }
 
@@ -27,18 +28,35 @@ final class ProxyVariablesTest {
     void schemeOfTheRequest_selectsTheVariable() throws IOException {
         assertThat(proxyFor(SECURE, Map.of("HTTPS_PROXY", "a:1"))).isEqualTo("http://a:1");
         assertThat(proxyFor(SECURE, Map.of("HTTP_PROXY", "a:1"))).isEqualTo(DIRECT);
-        assertThat(proxyFor(PLAIN, Map.of("HTTP_PROXY", "https://a"))).isEqualTo("https://a");
+        assertThat(proxyFor(PLAIN, Map.of("HTTP_PROXY", "https://a"))).isEqualTo("https://a:443");
         assertThat(proxyFor(PLAIN, Map.of("HTTPS_PROXY", "socks5://a"))).isEqualTo(DIRECT);
+    }
+
+    @Test
+    void hostName_mayContainAnUnderscore() throws IOException {
+        HttpProxy proxy =
+                new ProxyVariables(Map.of("HTTPS_PROXY", "u_1:p+%40@web_proxy:3128"))
+                        .proxyFor(URI.create(SECURE))
+                        .orElseThrow();
+        var builder = ProxyConfiguration.builder();
+        proxy.configure(builder);
+        ProxyConfiguration configuration = builder.build();
+
+        assertThat(proxy).hasToString("http://web_proxy:3128");
+        assertThat(configuration.host()).isNotNull();
+        assertThat(configuration.port()).isEqualTo(3128);
+        assertThat(configuration.username()).isEqualTo("u_1");
+        assertThat(configuration.password()).isEqualTo("p+@");
     }
 
     @Test
     void lowercaseVariable_takesPrecedence_evenIfItIsEmpty() throws IOException {
         assertThat(proxyFor(SECURE, Map.of("HTTPS_PROXY", "a", "https_proxy", "b")))
-                .isEqualTo("http://b");
+                .isEqualTo("http://b:80");
         assertThat(proxyFor(SECURE, Map.of("HTTPS_PROXY", "a", "https_proxy", "")))
                 .isEqualTo(DIRECT);
         assertThat(proxyFor(SECURE, Map.of("HTTPS_PROXY", "a", "NO_PROXY", "*", "no_proxy", "")))
-                .isEqualTo("http://a");
+                .isEqualTo("http://a:80");
     }
 
     @ParameterizedTest
@@ -58,11 +76,17 @@ final class ProxyVariablesTest {
     })
     void noProxy_excludesAHostAndItsSubdomains(String list, boolean isDirect) throws IOException {
         assertThat(proxyFor(SECURE, Map.of("HTTPS_PROXY", "a", "NO_PROXY", list)))
-                .isEqualTo(isDirect ? DIRECT : "http://a");
+                .isEqualTo(isDirect ? DIRECT : "http://a:80");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"socks5://u:secret@a", "http://u:secret word@a", "u:secret@b@a:1"})
+    @ValueSource(
+            strings = {
+                "socks5://u:secret@a",
+                "http://u:secret word@a",
+                "u:secret@b@a:1",
+                "u:secret@a:x"
+            })
     void invalidProxy_isRejectedWithoutItsPassword(String value) {
         assertThatThrownBy(() -> proxyFor(SECURE, Map.of("https_proxy", value)))
                 .hasMessageStartingWith("https_proxy must be like")

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpMethod;
@@ -48,11 +49,18 @@ class S3HttpClientTest {
     private volatile boolean isFull;
     private volatile boolean continuesAfterBody;
 
+    /** The status line and the headers of every reply, or empty to behave like S3. */
+    private volatile String rejection = "";
+
     private String listen(ServerSocketFactory sockets) throws IOException {
-        ServerSocket server = sockets.createServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"));
+        return listen(sockets, "127.0.0.1");
+    }
+
+    private String listen(ServerSocketFactory sockets, String host) throws IOException {
+        ServerSocket server = sockets.createServerSocket(0, 0, InetAddress.ofLiteral(host));
         servers.add(server);
         Thread.ofPlatform().daemon().start(() -> serve(server));
-        return "127.0.0.1:" + server.getLocalPort();
+        return host + ":" + server.getLocalPort();
     }
 
     @AfterEach
@@ -107,6 +115,44 @@ class S3HttpClientTest {
             assertThatThrownBy(() -> store.create("a", new byte[LARGE_BYTES]))
                     .hasMessageContaining("the bucket is full");
         }
+    }
+
+    @Test
+    @SystemTest
+    void certificateForAnotherName_isNoOutage() throws Exception {
+        TestTlsIdentity identity = TestTlsIdentity.create(directory, "store");
+        var sockets = identity.clientContext(List.of(identity)).getServerSocketFactory();
+        String endpoint = "https://" + listen(sockets, "127.0.0.2");
+        var environment = Map.of("AWS_CA_BUNDLE", identity.certificate().toString());
+
+        assertThatThrownBy(() -> open(endpoint, environment))
+                .isNotInstanceOf(StorageUnavailableException.class)
+                .hasMessageContaining("the certificate of " + endpoint + " is for another name");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"http, 403", "http, 407", "https, 403", "https, 407"})
+    void rejectionByTheProxy_namesTheProxy(String scheme, int status) throws IOException {
+        String proxy = listen(ServerSocketFactory.getDefault());
+        rejection = status + " Rejected";
+        var environment = Map.of(scheme + "_proxy", "a:secret@" + proxy);
+
+        assertThatThrownBy(() -> open(scheme + "://" + proxy, environment))
+                .isNotInstanceOf(StorageUnavailableException.class)
+                .hasMessageContaining(
+                        "the proxy http://%s rejected the request with status %d", proxy, status)
+                .hasMessageNotContainingAny("credentials", "secret");
+        assertThat(requests).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"X-Amz-Request-Id: 1", "Content-Type: application/xml"})
+    void rejectionByS3BehindAProxy_namesTheCredentials(String header) throws IOException {
+        String endpoint = "http://" + listen(ServerSocketFactory.getDefault());
+        rejection = "403 Forbidden\r\n" + header;
+
+        assertThatThrownBy(() -> open(endpoint, Map.of("HTTP_PROXY", endpoint)))
+                .hasMessageEndingWith("status 403; check the credentials and their permissions");
     }
 
     @Test
@@ -225,6 +271,12 @@ class S3HttpClientTest {
         }
         if (head.isEmpty()) return;
         requests.add(head);
+        if (!rejection.isEmpty()) {
+            String reply =
+                    "HTTP/1.1 " + rejection + "\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+            socket.getOutputStream().write(reply.getBytes(ISO_8859_1));
+            return;
+        }
         if (isFull && head.getFirst().startsWith("put")) {
             reply(socket, 400, "<Error><Code>XMinioAdminBucketQuotaExceeded</Code></Error>");
             return;
