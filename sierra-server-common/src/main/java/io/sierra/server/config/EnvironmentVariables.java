@@ -12,47 +12,23 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads the settings in the environment. A variable that starts with {@code SIERRA_} or {@code
- * SIERRADB_} is an error unless it is a setting, belongs to another SierraDB program, or describes
- * a Kubernetes service.
+ * Reads the settings in the environment. Applications often share that environment, so a variable
+ * that starts with {@code SIERRA_} or {@code SIERRADB_} is an error only if it is evidently meant
+ * for the server.
  */
 final class EnvironmentVariables {
-    /** The password of the Spring Boot starter, which is easily mistaken for the server's. */
-    static final String CLIENT_PASSWORD = "SIERRA_PASSWORD";
-
     private static final Pattern PREFIX = Pattern.compile("^SIERRA(DB)?_");
 
     private static final Map<String, String> KEYS_BY_NAME =
             ConfigOptions.ALL.values().stream()
                     .collect(Collectors.toMap(ConfigOption::environmentName, ConfigOption::key));
 
-    private static final Set<String> OTHER_PROGRAMS =
-            Set.of(
-                    // The launcher
-                    HostEnvironment.INSTALLATION,
-                    "SIERRA_ADOPTIUM_URL",
-                    "SIERRA_HEAP",
-                    "SIERRA_JAVA_OPTS",
-                    "SIERRA_JDK_VERSION",
-                    "SIERRA_LEAST_HEAP_MB",
-                    "SIERRA_LEAST_MEMORY_MB",
-                    "SIERRA_MOST_HEAP_MB",
-                    "SIERRA_NO_DOWNLOAD",
-                    // The benchmarks and the Java test kit
-                    "SIERRA_PORT",
-                    "SIERRA_TEST_NODES",
-                    // The Spring Boot starter
-                    CLIENT_PASSWORD,
-                    "SIERRA_LAZY",
-                    "SIERRA_NODES",
-                    "SIERRA_SSLBUNDLE",
-                    "SIERRA_SSL_BUNDLE",
-                    "SIERRA_TIMEOUT",
-                    "SIERRA_USERNAME");
+    /** The variables with which the launcher configures the server's process. */
+    private static final Set<String> LAUNCHER =
+            Set.of(HostEnvironment.INSTALLATION, "SIERRA_HEAP", "SIERRA_JAVA_OPTS");
 
-    /** The list and the group among the properties of the Spring Boot starter. */
-    private static final Pattern NESTED_SPRING_PROPERTY =
-            Pattern.compile("SIERRA_(NODES_\\d+_?|PROCESSORS_\\w+)");
+    private static final Pattern PASSWORD =
+            Pattern.compile(".*(PASSW.*|_(REQUIRE)?PASS|_PWD|_SECRET|_AUTH)");
 
     /** Matches {@code NAME=value}, because only the value tells a service's port from a mistake. */
     private static final Pattern KUBERNETES_SERVICE =
@@ -79,7 +55,7 @@ final class EnvironmentVariables {
         Map<String, RawSettingValue> found = new LinkedHashMap<>();
         new TreeMap<>(environment)
                 .forEach((written, text) -> {
-                    String name = written.replace('.', '_').toUpperCase(Locale.ROOT);
+                    String name = normalize(written);
                     String key = KEYS_BY_NAME.get(name);
                     if (key != null && text.isBlank() && SECURITY_SETTING.matcher(key).matches()) {
                         problems.add(
@@ -93,32 +69,75 @@ final class EnvironmentVariables {
                                     "%s and %s are the same setting: unset one of them"
                                             .formatted(other.origin(), written));
                         }
-                    } else if (isMistake(name, text)) {
+                    } else if (isUnknown(written, text) && isMeantForServer(name)) {
                         problems.add(unknown(written, name));
                     }
                 });
         return found;
     }
 
-    /** Rejects a server that has a client's password in place of a login of its own. */
-    static void checkClientPassword(Map<String, String> environment, ParsedOptionValues values) {
-        if (environment.containsKey(CLIENT_PASSWORD)
-                && values.get(ConfigOptions.ACCESS_PASSWORD).isEmpty()
-                && values.get(ConfigOptions.ACCESS_USERS_FILE).isEmpty()) {
-            values.problem(
-                    ConfigOptions.ACCESS_PASSWORD,
-                    "only clients read %s: set %s, or unset %1$s for the server"
-                            .formatted(
-                                    CLIENT_PASSWORD,
-                                    ConfigOptions.ACCESS_PASSWORD.environmentName()));
+    /**
+     * Warns of the variables that the server ignores. If one of them looks like a password, the
+     * server must have a login, or else it would be open by mistake.
+     */
+    static void checkIgnored(
+            Map<String, String> environment, ParsedOptionValues values, List<String> warnings) {
+        List<String> ignored =
+                environment.entrySet().stream()
+                        .filter(variable -> isUnknown(variable.getKey(), variable.getValue()))
+                        .map(Map.Entry::getKey)
+                        .filter(written -> !isMeantForServer(normalize(written)))
+                        .sorted()
+                        .toList();
+        if (!ignored.isEmpty()) {
+            warnings.add(
+                    "these environment variables are not settings of the server, and are ignored: "
+                            + String.join(", ", ignored));
+        }
+        boolean hasLogin =
+                values.get(ConfigOptions.ACCESS_PASSWORD).isPresent()
+                        || values.get(ConfigOptions.ACCESS_USERS_FILE).isPresent();
+        for (String written : ignored) {
+            if (!hasLogin
+                    && PASSWORD.matcher(normalize(written)).matches()
+                    && !environment.getOrDefault(written, "").isBlank()) {
+                values.problem(
+                        ConfigOptions.ACCESS_PASSWORD,
+                        "the server does not read %s: set %s, or unset %1$s for the server"
+                                .formatted(
+                                        written, ConfigOptions.ACCESS_PASSWORD.environmentName()));
+            }
         }
     }
 
-    private static boolean isMistake(String name, String value) {
+    private static String normalize(String written) {
+        return written.replace('.', '_').toUpperCase(Locale.ROOT);
+    }
+
+    private static boolean isUnknown(String written, String value) {
+        String name = normalize(written);
         return PREFIX.matcher(name).find()
-                && !OTHER_PROGRAMS.contains(name)
-                && !NESTED_SPRING_PROPERTY.matcher(name).matches()
+                && !KEYS_BY_NAME.containsKey(name)
+                && !LAUNCHER.contains(name)
                 && !KUBERNETES_SERVICE.matcher(name + "=" + value).matches();
+    }
+
+    private static boolean isMeantForServer(String name) {
+        String rest = PREFIX.matcher(name).replaceFirst("");
+        return KEYS_BY_NAME.values().stream().anyMatch(key -> resembles(rest, key));
+    }
+
+    /**
+     * Returns true if a name starts with a setting's section, has at most one typo, or omits the
+     * section. A single word, such as {@code KEY} or {@code ENABLED}, is too common for the latter.
+     */
+    private static boolean resembles(String name, String key) {
+        String setting = normalize(key);
+        int sectionEnd = key.indexOf('.') + 1;
+        return name.equals(setting)
+                || SpellingSuggester.isOneEditApart(name, setting)
+                || (sectionEnd > 0 && name.startsWith(setting.substring(0, sectionEnd)))
+                || (name.contains("_") && name.equals(setting.substring(sectionEnd)));
     }
 
     /** Formats the error without the value, which may be a password. */

@@ -55,7 +55,7 @@ public final class SettingsLoader {
         loader.gather(loader.readFile(configFile, flags), flags);
         loader.reportUnknownKeys();
         ParsedOptionValues parsed = loader.parse();
-        EnvironmentVariables.checkClientPassword(host.environment(), parsed);
+        EnvironmentVariables.checkIgnored(host.environment(), parsed, loader.warnings);
         return loader.build(parsed);
     }
 

@@ -57,14 +57,15 @@ final class EnvironmentVariablesTest {
         "SIERRA_ACCESS__PASSWORD, did you mean SIERRA_ACCESS_PASSWORD?",
         "sierra_acces_password, did you mean SIERRA_ACCESS_PASSWORD?",
         "SIERRADB_ACCESS_PASSWORD, did you mean SIERRA_ACCESS_PASSWORD?",
-        "SIERRADB_PASSWORD, did you mean SIERRA_ACCESS_PASSWORD?",
         "SIERRADB_CLIENT_ADDRESS, did you mean SIERRA_NETWORK_CLIENT_ADDRESS?",
-        "SIERRA_REQUIREPASS, 'correct the name, or unset the variable'",
-        "SIERRA_DATA_DIR, ''",
-        "SIERRA_TLS_PORT, ''",
-        "SIERRADB_PORT, ''"
+        "SIERRA_USERS_FILE, did you mean SIERRA_ACCESS_USERS_FILE?",
+        "SIERRADB_DIR, did you mean SIERRA_DIR?",
+        "SIERRA_DIRS, did you mean SIERRA_DIR?",
+        "SIERRA_NETWROK_PEERS, did you mean SIERRA_NETWORK_PEERS?",
+        "SIERRA_CLUSTER_FLAVOR_OF_THE_DAY, 'correct the name, or unset the variable'",
+        "SIERRA_TLS_PORT, ''"
     })
-    void unknownVariable_isRejectedWithoutItsValue(String name, String advice) {
+    void misspelledSetting_isRejectedWithoutItsValue(String name, String advice) {
         host.environment.put(name, "4711");
 
         assertThat(host.failure())
@@ -91,30 +92,64 @@ final class EnvironmentVariablesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "PATH",
-                "SIERRADB",
-                "SIERRA_NODES",
-                "SIERRA_NODES_0",
-                "SIERRA_PROCESSORS_RETRYPAUSE",
-                "SIERRA_TEST_NODES"
-            })
-    void variablesOfOtherPrograms_areIgnored(String name) throws Exception {
+    @ValueSource(strings = {"PATH", "SIERRADB", "SIERRA_HEAP", "SIERRA_JAVA_OPTS"})
+    void unrelatedAndLauncherVariables_getNoWarning(String name) throws Exception {
         host.environment.put(name, "x");
 
         assertThat(host.load().warnings()).isEmpty();
     }
 
-    @Test
-    void clientPassword_isRejectedUnlessTheServerHasItsOwn() throws Exception {
-        host.environment.put("SIERRA_PASSWORD", "hatter");
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SIERRADB_URL",
+                "SIERRADB_HOST",
+                "SIERRADB_VERSION",
+                "SIERRADB_ENABLED",
+                "SIERRA_URI",
+                "SIERRA_DB",
+                "SIERRA_KEY",
+                "SIERRA_PORT",
+                "SIERRA_NODES",
+                "SIERRA_NODES_0",
+                "SIERRA_BYPASS",
+                "SIERRA_BACKUP_DIR",
+                "SIERRA_PROCESSORS_RETRYPAUSE",
+                "sierra_timeout"
+            })
+    void applicationVariable_isNamedWithoutItsValue(String name) throws Exception {
+        host.environment.put(name, "4711");
+
+        assertThat(host.load().warnings())
+                .singleElement()
+                .asString()
+                .endsWith("are ignored: " + name);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SIERRA_PASSWORD",
+                "SIERRADB_PASSWORD",
+                "SIERRA_REQUIREPASS",
+                "SIERRA_DB_PASS",
+                "SIERRA_PASSWORD_OF_ROOT"
+            })
+    void password_isRejectedUnlessTheServerHasItsOwn(String name) throws Exception {
+        host.environment.put(name, "hatter");
         assertThat(host.failure())
-                .contains("only clients read SIERRA_PASSWORD: set SIERRA_ACCESS_PASSWORD")
+                .contains("the server does not read " + name + ": set SIERRA_ACCESS_PASSWORD")
                 .doesNotContain("hatter");
 
         host.environment.put("SIERRA_ACCESS_PASSWORD", "hatter");
-        assertThat(host.load().warnings()).isEmpty();
+        assertThat(host.load().settings().access().password()).isEqualTo("hatter");
+    }
+
+    @Test
+    void emptyPasswordOfAnApplication_isAccepted() throws Exception {
+        host.environment.put("SIERRADB_PASSWORD", "");
+
+        assertThat(host.load().settings().access().password()).isNull();
     }
 
     @Test
@@ -130,7 +165,7 @@ final class EnvironmentVariablesTest {
         filesByVariable.forEach((name, file) -> {
             List<String> problems = new ArrayList<>();
             EnvironmentVariables.read(Map.of(name, "1"), problems);
-            assertThat(problems).as("%s: add the variable to EnvironmentVariables", file).isEmpty();
+            assertThat(problems).as(file).isEmpty();
         });
     }
 
