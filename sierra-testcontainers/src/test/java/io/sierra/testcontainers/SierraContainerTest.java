@@ -115,6 +115,7 @@ class SierraContainerTest {
     @Test
     void server_runsOnReadOnlyRootFileSystem() throws Exception {
         try (SierraContainer container = new SierraContainer(image)) {
+            container.withEnv("SIERRA_NETWORK_CLIENT_ADDRESS", "auto");
             container.withTmpFs(Map.of("/tmp", "rw", "/app/data", "rw"));
             container.withCreateContainerCmdModifier(
                     command -> hostConfig(command.getHostConfig()).withReadonlyRootfs(true));
