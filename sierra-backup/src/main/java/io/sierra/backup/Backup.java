@@ -14,6 +14,8 @@ import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.storage.meta.CloneId;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.HistoryIdFile;
+import io.sierra.storage.meta.StoreLineage;
+import io.sierra.storage.meta.StoreLineageFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.SegmentVerifier;
@@ -152,6 +154,7 @@ public final class Backup {
         Instant start = clock.instant();
         claim(target, store.device());
         Optional<UUID> loss = HistoryIdFile.LOSS.read(store.device());
+        StoreLineage lineage = StoreLineageFile.ofDirectory(store.device(), store.metadata());
         List<BackupManifest> earlier = target.readContents().readable();
         SegmentReuseChecker reusable = new SegmentReuseChecker(target, listener);
         ColdStorageBypassDevice cold =
@@ -173,6 +176,7 @@ public final class Backup {
             if (commits instanceof CommitKnowledge.UnconfirmedNode) {
                 target.markPartial(id); // first, so that a crash cannot make the backup complete
             }
+            new BackupLineage(target).record(id, lineage);
             target.writeManifest(result.manifest());
             target.markFirstBackupAfterLoss(loss, id);
             return result;

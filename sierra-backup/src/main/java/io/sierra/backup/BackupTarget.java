@@ -60,6 +60,7 @@ import org.jspecify.annotations.Nullable;
  * manifests/2026-11-21T17-13-01.042Z.partial        marks a backup that may lack events
  * manifests/2026-11-21T17-13-01.042Z.lagging        the partitions that end early in a backup
  * manifests/2026-11-21T17-13-01.042Z.erasures       see {@link LaggingPartitionErasureFile}
+ * manifests/2026-11-21T17-13-01.042Z.lineage        see {@link BackupLineage}
  * manifests/5d0c….loss                              the first backup after an accepted data loss
  * manifests/2026-11-21T….77d0….undone               see {@link UndoneErasureTracker}
  * manifests/clone-id                                see {@link CloneId}

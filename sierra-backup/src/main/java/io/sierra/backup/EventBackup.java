@@ -12,6 +12,7 @@ import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.RestoreOrigin;
+import io.sierra.storage.meta.StoreLineage;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
@@ -126,6 +127,11 @@ public final class EventBackup {
             return Optional.empty();
         }
 
+        /** Returns the ids of the store and its ancestors; empty for a release before 0.12.0. */
+        default Optional<StoreLineage> lineage() {
+            return Optional.empty();
+        }
+
         /** Identifies the last accepted loss, as of the last cut. */
         default Optional<UUID> lastAcceptedLossId() {
             return Optional.empty();
@@ -230,6 +236,7 @@ public final class EventBackup {
             }
             target.markLagging(id, laggingPartitions());
             LaggingPartitionErasureFile.write(target.device(), id, erasures.drain());
+            new BackupLineage(target).record(id, source);
             target.writeManifest(result.manifest());
             target.markFirstBackupAfterLoss(loss, id);
             return result;

@@ -23,6 +23,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.CorruptionListener;
@@ -35,6 +36,8 @@ import io.sierra.storage.meta.BackupRequestFiles;
 import io.sierra.storage.meta.DataDirectory;
 import io.sierra.storage.meta.DirectoryRole;
 import io.sierra.storage.meta.RestoreState;
+import io.sierra.storage.meta.StoreLineage;
+import io.sierra.storage.meta.StoreLineageFile;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -64,6 +67,11 @@ public final class LocalNode implements Node {
     private final WritePath writePath;
     private final StoreStatus storeStatus;
 
+    /** The lineage and the drill mark of a standalone node. A cluster keeps its own. */
+    private final StoreLineage standaloneLineage;
+
+    private final boolean isStandaloneDrill;
+
     /** Shared by all reads that wait for every partition. */
     private final int[] partitionIds;
 
@@ -88,6 +96,8 @@ public final class LocalNode implements Node {
             throws IOException {
         this.store = store;
         this.device = device;
+        this.standaloneLineage = StoreLineageFile.ofSingleServer(device, store.metadata());
+        this.isStandaloneDrill = RestoreDrillArchiveGuard.hasDrillMarker(device);
         this.partitionIds = IntStream.range(0, store.partitioning().partitionCount()).toArray();
         this.maintenance = new NodeMaintenance(options, store, device, this::cluster);
         SegmentAges ages = new SegmentAges(store, device, clock);
@@ -267,6 +277,16 @@ public final class LocalNode implements Node {
     @Override
     public boolean changeRestoreState(UnaryOperator<RestoreState> change) throws IOException {
         return store.restoreState().update(change);
+    }
+
+    @Override
+    public @Nullable StoreLineage lineage() {
+        return cluster == null ? standaloneLineage : cluster.lineage();
+    }
+
+    @Override
+    public boolean isDrill() {
+        return cluster == null ? isStandaloneDrill : cluster.isDrill();
     }
 
     // ---- Appends and reads

@@ -16,6 +16,7 @@ import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.erase.DeliveryMark;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.RestoreState;
+import io.sierra.storage.meta.StoreLineage;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +91,12 @@ public interface Node extends AutoCloseable {
 
     /** Returns whether the store was restored or replaced, and what follows from that. */
     RestoreState restoreState();
+
+    /** Returns the ids of the store and its ancestors; null until a node has joined its cluster. */
+    @Nullable StoreLineage lineage();
+
+    /** Returns true if the store was restored as a drill, and has not been promoted. */
+    boolean isDrill();
 
     /**
      * Durably changes the {@link #restoreState}, which the other nodes then adopt. Blocks.

@@ -15,6 +15,8 @@ import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.meta.DirectoryRole;
+import io.sierra.storage.meta.StoreLineage;
+import io.sierra.storage.meta.StoreLineageFile;
 import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -177,10 +179,12 @@ public final class SingleNodeRecovery implements AutoCloseable {
 
     /** Makes the node start independently from now on. Can be repeated after a crash. */
     public void leaveCluster() throws IOException {
+        StoreLineage cluster = StoreLineageFile.ofDirectory(device, store.metadata());
         var _ = PendingRewind.create(device, committedEnds());
         if (!ClusterSize.isStored(device)) {
             ClusterSize.NONE.write(device); // lets a node other than node 0 found a cluster
         }
+        StoreLineageFile.fork(device, cluster);
         DirectoryRole.leaveCluster(device);
     }
 

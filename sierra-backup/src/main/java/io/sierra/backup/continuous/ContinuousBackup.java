@@ -1,6 +1,7 @@
 package io.sierra.backup.continuous;
 
 import io.sierra.backup.Backup;
+import io.sierra.backup.BackupLineage;
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupPositions;
@@ -333,6 +334,7 @@ public final class ContinuousBackup {
                             /* takesOver= */ knownBases == null,
                             rereads,
                             listener);
+            new BackupLineage(locked).record(base.manifest().id(), source);
             maintenance.commit(locked, base);
             locked.markFirstBackupAfterLoss(loss, base.manifest().id());
             rereads = false;

@@ -24,7 +24,6 @@ import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.BucketsCreatedMarker;
 import io.sierra.storage.meta.FormatFeatures;
-import io.sierra.storage.meta.HistoryIdFile;
 import io.sierra.storage.meta.SkippedErasuresMarkerFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.SegmentId;
@@ -260,7 +259,6 @@ final class RestoreAttempt {
                 (id, reason) -> problems.add(new RestoreProblem.OfflinePartition(id, reason)));
         recordEarlyEnds();
         new BucketsCreatedMarker(device).create();
-        HistoryIdFile.HISTORY.create(device);
         boolean holdsDeadlines =
                 segments.hasDeadlineRecords() && (settings.isDrill() || !origin.isNewest(manifest));
         origin.write(

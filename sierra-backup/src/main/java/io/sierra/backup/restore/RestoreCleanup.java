@@ -9,6 +9,7 @@ import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.storage.meta.CloneId;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.SkippedErasuresMarkerFile;
+import io.sierra.storage.meta.StoreLineageFile;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.List;
@@ -36,6 +37,7 @@ record RestoreCleanup(Device device, Set<String> kept, Set<String> untouched) {
                     "ends-early-",
                     "history-id",
                     RestoreStateFile.PATH,
+                    StoreLineageFile.PATH,
                     RestoredSegmentChecksums.PATH,
                     TombstoneSpool.PATH,
                     BackupDirectoryLayout.SKIPPED_DELETIONS);

@@ -17,6 +17,7 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.storage.meta.StoreLineageFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.testing.SystemTest;
@@ -79,6 +80,7 @@ final class RestoreInterruptionTest {
                                 "buckets",
                                 "buckets-created",
                                 "history-id",
+                                StoreLineageFile.PATH,
                                 StoreMetadata.PATH,
                                 RestoreStateFile.PATH));
         if (!linkedFiles(disk).isEmpty()) {

@@ -36,6 +36,7 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.StoreLineage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -50,6 +51,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -334,6 +336,15 @@ public final class ClusterManager {
 
     public MembershipView membershipView() {
         return nodes;
+    }
+
+    /** Returns null if the node has not joined a cluster. */
+    public @Nullable StoreLineage lineage() {
+        return nodes.clusterId() == null ? null : handshakes.lineage();
+    }
+
+    public boolean isDrill() {
+        return handshakes.isDrill();
     }
 
     /** Returns true if the node has no events and has not joined a cluster. */
@@ -776,7 +787,9 @@ public final class ClusterManager {
                 // Without this file, ClusterSize.read would assume the configured size.
                 membership.size().write(device);
                 ResizeRequest.delete(device);
-                if (!identity.isFounding()) {
+                if (identity.isFounding()) {
+                    handshakes.beginLineageOf(cluster);
+                } else {
                     handshakes.takeMarksOf(cluster);
                 }
                 if (isEmpty) {

@@ -12,6 +12,7 @@ import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.storage.meta.StoreLineage;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -36,6 +37,7 @@ final class HandshakeExchange {
     private final Handshake.Layout layout;
     private final boolean isEmpty;
     private final RestoreMarkerPropagator marks;
+    private final LineagePropagator lineages;
     private final Device device;
     private final Membership membership;
     private final TopologyAgreement topology;
@@ -67,6 +69,7 @@ final class HandshakeExchange {
         this.layout = layout;
         this.isEmpty = isEmpty;
         this.marks = new RestoreMarkerPropagator(device, restoreState);
+        this.lineages = new LineagePropagator(device, membership.identity().clusterId());
         this.device = device;
         this.membership = membership;
         this.topology = topology;
@@ -133,42 +136,64 @@ final class HandshakeExchange {
     private Handshake.Knowledge knowledge() {
         Handshake.Knowledge features = membership.announcedFeatures();
         Set<String> known = new TreeSet<>(features.known());
-        known.addAll(marks.names());
+        known.addAll(propagatedNames());
         return new Handshake.Knowledge(known, features.needed());
     }
 
-    /**
-     * Gives an empty node the {@link RestoreMarkerPropagator} of a cluster. Call before the node
-     * joins.
-     */
+    private Set<String> propagatedNames() {
+        Set<String> names = new TreeSet<>(marks.names());
+        names.addAll(lineages.names());
+        return names;
+    }
+
+    /** See {@link LineagePropagator#lineage}. Thread-safe. */
+    @Nullable StoreLineage lineage() {
+        return lineages.lineage();
+    }
+
+    /** See {@link RestoreMarkerPropagator#isDrill}. Thread-safe. */
+    boolean isDrill() {
+        return marks.isDrill();
+    }
+
+    /** Records the lineage of a new cluster. Call before the node founds it. */
+    void beginLineageOf(UUID cluster) throws IOException {
+        lineages.found(cluster, isEmpty);
+    }
+
+    /** Gives an empty node the restore marks and the lineage of a cluster. Call before it joins. */
     void takeMarksOf(UUID cluster) throws IOException {
-        marks.clear();
+        Set<String> announced = new TreeSet<>();
         for (int node : membership.knownNodes()) {
             Handshake hello = Objects.requireNonNull(membership.handshakeOf(node));
             if (cluster.equals(hello.clusterId())) {
-                marks.adopt(hello.knowledge().known());
+                announced.addAll(hello.knowledge().known());
             }
         }
+        marks.clear();
+        marks.adopt(announced);
+        lineages.join(cluster, announced);
     }
 
     /**
-     * Adopts the {@link RestoreMarkerPropagator} of a member, and returns true if this node's marks
+     * Adopts the restore marks and the lineage of a member, and returns true if those of this node
      * have changed.
      */
     boolean adoptMarksOf(int node, Handshake hello) {
         if (!membership.isMember(node)) {
             return false;
         }
-        Set<String> before = marks.names();
+        Set<String> before = propagatedNames();
         try {
             marks.adopt(hello.knowledge().known());
+            lineages.adopt(hello.knowledge().known());
         } catch (IOException e) {
             LOG.error(
                     "failed to save the marks of the cluster's restore in the data directory;"
                             + " retrying at the next handshake",
                     e);
         }
-        if (marks.names().equals(before)) {
+        if (propagatedNames().equals(before)) {
             return false;
         }
         announce();

@@ -3,6 +3,7 @@ package io.sierra.cluster.manager;
 import io.sierra.cluster.membership.Handshake;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.clone.Seed;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.RestoreState;
@@ -50,7 +51,7 @@ final class RestoreMarkerPropagator {
     private final RestoreStateFile restoreState;
     private final boolean hasSeed;
     private final boolean hasOlderMark;
-    private Drill drill;
+    @Published private volatile Drill drill;
     private boolean isAsItWas;
 
     RestoreMarkerPropagator(Device device, RestoreStateFile restoreState) throws IOException {
@@ -66,6 +67,11 @@ final class RestoreMarkerPropagator {
         } else {
             this.drill = device.exists(WITNESS) ? Drill.PROMOTED : Drill.NONE;
         }
+    }
+
+    /** Returns true while the cluster is a drill. Thread-safe. */
+    boolean isDrill() {
+        return drill == Drill.RUNNING;
     }
 
     /** Returns the names that this node announces. */

@@ -35,6 +35,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.StoreLineage;
 import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
 import java.time.Duration;
@@ -135,6 +136,15 @@ public final class ClusterNode implements Cluster {
 
     public LeaderConnectivity leaderConnectivity() {
         return components.monitors.connectivity();
+    }
+
+    /** Returns null if the node has not joined a cluster. */
+    public @Nullable StoreLineage lineage() {
+        return components.manager.lineage();
+    }
+
+    public boolean isDrill() {
+        return components.manager.isDrill();
     }
 
     /** Returns true until a node with an empty store has founded or joined a cluster. */

@@ -8,8 +8,10 @@ import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.RestoreState;
+import io.sierra.storage.meta.StoreLineage;
 import java.io.IOException;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -65,6 +67,16 @@ public abstract class AbstractMemoryNode implements Node {
     @Override
     public NodeAvailability availability() {
         return NodeAvailability.STANDALONE;
+    }
+
+    @Override
+    public StoreLineage lineage() {
+        return StoreLineage.of(new UUID(0, 1));
+    }
+
+    @Override
+    public boolean isDrill() {
+        return false;
     }
 
     @Override

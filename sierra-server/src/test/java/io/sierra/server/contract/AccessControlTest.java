@@ -109,7 +109,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
         assertThat(client.call("PING")).isEqualTo(NO_LOGIN);
 
         assertThat(client.call("HELLO", "3", "AUTH", "default", "secret", "SETNAME", "me"))
-                .startsWith("%10\r\n");
+                .startsWith("%12\r\n");
         assertThat(client.call("CLIENT", "INFO")).contains("name=me", "user=default");
         assertThat(client.call("RESET")).isEqualTo("+RESET\r\n");
         assertThat(client.call("PING")).isEqualTo(NO_LOGIN);

@@ -54,7 +54,7 @@ class AuthDuringStartupTest {
         startWithoutTheOthers();
         try (RespClient client = new RespClient(server.localAddress())) {
             assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
-            assertThat(client.call("HELLO", "3")).startsWith("%13\r\n");
+            assertThat(client.call("HELLO", "3")).startsWith("%15\r\n");
             assertThat(client.call("INFO", "server")).contains("redis_version");
             client.send("EAPPEND", "s", "E");
             client.send("PING");

@@ -97,7 +97,7 @@ class ClientLibraryCommandsTest extends AbstractServerTest<RealServer> {
         assertThat(client.call("CLIENT", "GETNAME")).isEqualTo("$4\r\ngood\r\n");
         assertThat(client.call("GET", "k")).isEqualTo("_\r\n");
         assertThat(client.call("HELLO", "2", "AUTH", "default", "x", "SETNAME", "two"))
-                .startsWith("*20\r\n");
+                .startsWith("*24\r\n");
         assertThat(client.call("CLIENT", "GETNAME")).isEqualTo("$3\r\ntwo\r\n");
     }
 

@@ -40,7 +40,7 @@ class HiddenStreamsTest extends AbstractServerTest<RealServer> {
         client.call("EAPPEND", "hidden", "E");
         client.call("EAPPEND", "order-2", "E");
         alice = server.connect();
-        assertThat(alice.call("HELLO", "3", "AUTH", "alice", "")).startsWith("%10");
+        assertThat(alice.call("HELLO", "3", "AUTH", "alice", "")).startsWith("%12");
     }
 
     private void append(String stream, String id) throws IOException {

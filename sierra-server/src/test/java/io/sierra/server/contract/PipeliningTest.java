@@ -187,10 +187,10 @@ class PipeliningTest extends AbstractServerTest<TestServer> {
 
         assertThat(client.readFrame()).startsWith("*12\r\n");
         assertThat(client.readFrame()).isEqualTo("$-1\r\n");
-        assertThat(client.readFrame()).startsWith("%10\r\n");
+        assertThat(client.readFrame()).startsWith("%12\r\n");
         assertThat(client.readFrame()).isEqualTo("_\r\n");
         assertThat(client.readFrame()).startsWith("%6\r\n");
-        assertThat(client.readFrame()).startsWith("*20\r\n");
+        assertThat(client.readFrame()).startsWith("*24\r\n");
         assertThat(client.readFrame()).isEqualTo("$-1\r\n");
     }
 

@@ -188,13 +188,13 @@ class PubSubCommandsTest extends AbstractServerTest<RealServer> {
         assertThat(client.call("PING", "hi")).isEqualTo("$2\r\nhi\r\n");
         assertThat(client.call("GET", "k")).isEqualTo("_\r\n");
         assertThat(client.call("EAPPEND", "s", "E")).startsWith("%6");
-        assertThat(client.call("HELLO", "3")).startsWith("%10");
+        assertThat(client.call("HELLO", "3")).startsWith("%12");
         assertThat(client.call("HELLO", "2"))
                 .isEqualTo(
                         "-ERR the protocol cannot be changed while there are subscriptions:"
                                 + " unsubscribe first, or use another connection\r\n");
         client.call("UNSUBSCRIBE");
-        assertThat(client.call("HELLO", "2")).startsWith("*20");
+        assertThat(client.call("HELLO", "2")).startsWith("*24");
     }
 
     @ParameterizedTest

@@ -24,18 +24,19 @@ class ReplyEncodingTest extends AbstractServerTest<RealServer> {
                 "|$6|server|$8|sierradb|$7|version|$5|0.3.1|$5|proto|:P|$2|id|"
                         + id.trim()
                         + "|$4|mode|$10|standalone|$4|role|$6|master|$7|modules|*0|$7|peer_id"
-                        + "|$9|test-peer|$14|num_partitions|:32|$4|time|:T|";
+                        + "|$9|test-peer|$14|num_partitions|:32|$4|time|:T|"
+                        + "$8|store_id|$36|S|$15|store_ancestors|*0|";
 
-        assertThat(withoutTime(client.call("HELLO", "3")))
-                .isEqualTo(lines("%10" + facts.replace(":P", ":3")));
-        assertThat(withoutTime(client.call("HELLO")))
-                .isEqualTo(lines("%10" + facts.replace(":P", ":3")));
-        assertThat(withoutTime(client.call("HELLO", "2")))
-                .isEqualTo(lines("*20" + facts.replace(":P", ":2")));
+        assertThat(masked(client.call("HELLO", "3")))
+                .isEqualTo(lines("%12" + facts.replace(":P", ":3")));
+        assertThat(masked(client.call("HELLO")))
+                .isEqualTo(lines("%12" + facts.replace(":P", ":3")));
+        assertThat(masked(client.call("HELLO", "2")))
+                .isEqualTo(lines("*24" + facts.replace(":P", ":2")));
     }
 
-    private static String withoutTime(String hello) {
-        return hello.replaceFirst(":\\d{13}\r\n", ":T\r\n");
+    private static String masked(String hello) {
+        return hello.replaceFirst(":\\d{13}\r\n", ":T\r\n").replaceFirst(UUID, "S");
     }
 
     @Test

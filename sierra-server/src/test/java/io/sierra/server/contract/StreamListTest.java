@@ -140,12 +140,12 @@ class StreamListTest extends AbstractServerTest<RealServer> {
         client.call("ACL", "SETUSER", "bob", "on", "nopass", "~order-1*", "~user*", "+@all");
         client.call("ACL", "SETUSER", "eve", "on", "nopass", "%W~*", "+@all");
         try (RespClient user = server.connect()) {
-            assertThat(user.call("HELLO", "3", "AUTH", "alice", "")).startsWith("%10");
+            assertThat(user.call("HELLO", "3", "AUTH", "alice", "")).startsWith("%12");
             assertThat(names(list(user)))
                     .containsExactly("order-1", "order-10", "order-2", "twice", "twice");
             assertThat(names(list(user, "PREFIX", "user"))).isEmpty();
 
-            assertThat(user.call("HELLO", "3", "AUTH", "bob", "")).startsWith("%10");
+            assertThat(user.call("HELLO", "3", "AUTH", "bob", "")).startsWith("%12");
             List<String> seen = new ArrayList<>();
             RespReply page = list(user, "COUNT", "1");
             while (page.get("has_more").bool()) {
@@ -155,7 +155,7 @@ class StreamListTest extends AbstractServerTest<RealServer> {
             seen.addAll(names(page));
             assertThat(seen).containsExactly("order-1", "order-10", "user-1");
 
-            assertThat(user.call("HELLO", "3", "AUTH", "eve", "")).startsWith("%10");
+            assertThat(user.call("HELLO", "3", "AUTH", "eve", "")).startsWith("%12");
             assertThat(list(user).get("has_more").bool()).isFalse();
             assertThat(names(list(user))).isEmpty();
         }

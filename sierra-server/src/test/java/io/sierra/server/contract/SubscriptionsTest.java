@@ -151,7 +151,7 @@ class SubscriptionsTest {
     void replyAndConfirmation_areSentInOneWrite() throws IOException {
         try (RespClient fresh = server.connect()) {
             fresh.send("HELLO", "3");
-            assertThat(fresh.readOnce()).startsWith("%10");
+            assertThat(fresh.readOnce()).startsWith("%12");
             for (int count = 1; count <= 100; count++) {
                 String[] esub = {"ESUB", "s-" + count};
                 fresh.send(count % 2 == 0 ? new String[] {"EPSUB", "*"} : esub);

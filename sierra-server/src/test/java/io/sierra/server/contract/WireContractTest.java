@@ -300,7 +300,9 @@ class WireContractTest extends AbstractServerTest<RealServer> {
                             "modules",
                             "peer_id",
                             "num_partitions",
-                            "time");
+                            "time",
+                            "store_id",
+                            "store_ancestors");
             assertThat(hello.elements().getFirst().type()).isEqualTo('$');
             assertThat(hello.get("proto").text()).isEqualTo(version);
             assertThat(call("HELLO").elements().subList(0, 19))

@@ -9,6 +9,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.IoRunnable;
 import io.sierra.storage.meta.ClockStateFile;
 import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.storage.meta.StoreLineageFile;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -19,6 +20,8 @@ import java.util.List;
  * reject or ignore as corrupt.
  */
 public final class MetadataFileCheck {
+    private static final String IGNORED = "the server ignores the file, and you can delete it";
+
     private final StoreFiles files;
     private final Device device;
     private final StoreCheckListener listener;
@@ -34,10 +37,24 @@ public final class MetadataFileCheck {
         int bucketCount = files.metadata().bucketCount();
         check("", () -> PendingRewind.readAll(device));
         check(RestoreStateFile.PATH, () -> new RestoreStateFile(device));
+        checkLineage();
         check("clock.txt", () -> ClockStateFile.verify(device, bucketCount));
         for (int bucketId = 0; bucketId < bucketCount; bucketId++) {
             checkBucket(bucketId);
         }
+    }
+
+    private void checkLineage() {
+        String path = StoreLineageFile.PATH;
+        check(
+                path,
+                () -> {
+                    try {
+                        var _ = StoreLineageFile.read(device, path);
+                    } catch (CorruptFileException e) {
+                        throw new IOException(files.describe(path) + " is corrupt: " + IGNORED, e);
+                    }
+                });
     }
 
     private void checkBucket(int bucketId) {
@@ -54,7 +71,7 @@ public final class MetadataFileCheck {
 
     /** Checks a file that the server recreates if it is missing. */
     public void checkDerivedFile(String path) {
-        check(path, () -> read(path, "the server ignores the file, and you can delete it"));
+        check(path, () -> read(path, IGNORED));
     }
 
     /**

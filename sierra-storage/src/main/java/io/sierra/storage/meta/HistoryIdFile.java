@@ -16,8 +16,9 @@ import java.util.UUID;
  */
 public enum HistoryIdFile {
     /**
-     * Written by a restore. All copies that are restored from one target have the same store id,
-     * but only one copy may continue a continuous backup.
+     * Written by a restore and by {@code cluster recover}. All copies that are restored from one
+     * target have the same store id, but only one copy may continue a continuous backup. Determines
+     * the {@link StoreLineage}.
      */
     HISTORY("history-id"),
 

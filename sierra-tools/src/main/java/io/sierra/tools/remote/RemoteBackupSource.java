@@ -14,6 +14,7 @@ import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.meta.BackupKind;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.RestoreOrigin;
+import io.sierra.storage.meta.StoreLineage;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
@@ -68,6 +69,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     private final Optional<Instant> drillTime;
     private final boolean isAsItWas;
     private final Optional<RestoreOrigin.Chain> origin;
+    private final Optional<StoreLineage> lineage;
     private BackupReadThrottle pacer;
     private Cut lastCut;
 
@@ -121,6 +123,10 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
                             : Optional.empty();
             isAsItWas = reply.entries().containsKey("as_it_was");
             origin = originIn(reply);
+            lineage =
+                    reply.entries().containsKey("lineage")
+                            ? Optional.of(StoreLineage.decode(reply.text("lineage")))
+                            : Optional.empty();
             lastCut = cut;
             pacer = pacerFor(Duration.ZERO);
         } catch (RespValue.RefusedException e) {
@@ -283,6 +289,11 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
                                 chain.text("base"),
                                 chain.number("last_delta")))
                 : Optional.empty();
+    }
+
+    @Override
+    public Optional<StoreLineage> lineage() {
+        return lineage;
     }
 
     @Override

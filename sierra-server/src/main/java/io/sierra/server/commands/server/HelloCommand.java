@@ -13,7 +13,10 @@ import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.CommandRejectedException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.meta.StoreLineage;
+import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** {@code HELLO [2|3] [AUTH user password] [SETNAME name]}. A rejected HELLO changes nothing. */
@@ -106,7 +109,7 @@ final class HelloCommand extends EventLoopCommand {
         session.onHello();
         RespWriter out = client.replyWriter();
         Cluster cluster = client.node().cluster();
-        out.writeMapHeader(cluster == null ? 10 : 13);
+        out.writeMapHeader(cluster == null ? 12 : 15);
         out.writeField("server", "sierradb");
         out.writeField("version", ServerFacts.WIRE_VERSION);
         out.writeField("proto", session.version().number());
@@ -118,11 +121,21 @@ final class HelloCommand extends EventLoopCommand {
         out.writeField("peer_id", client.connectionServices().options().peerId());
         out.writeField("num_partitions", client.node().partitioning().partitionCount());
         out.writeField("time", client.commands().groups().clock().millis());
+        writeLineage(client.node(), out);
         if (cluster != null) {
             out.writeField("node", cluster.nodeIndex());
             out.writeField("cluster_id", clusterIdOf(client.node()));
             out.writeField("reads", session.readsLocally() ? "local" : "current");
         }
+    }
+
+    /** A drill hides its ancestors, so that the clients of the original never follow it. */
+    private static void writeLineage(Node node, RespWriter out) {
+        StoreLineage lineage = node.availability().fencingReason() == null ? node.lineage() : null;
+        List<UUID> ancestors = lineage == null || node.isDrill() ? List.of() : lineage.ancestors();
+        out.writeField("store_id", lineage == null ? "" : lineage.id().toString());
+        out.writeBulkString("store_ancestors");
+        out.writeArray(ancestors, id -> out.writeBulkString(id.toString()));
     }
 
     /** Returns the id of the cluster that the node serves; empty if it is fenced or has none. */

@@ -7,6 +7,7 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.SkippedErasuresMarkerFile;
+import io.sierra.storage.meta.StoreLineage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -14,19 +15,22 @@ import java.util.Optional;
 
 /**
  * Reply fields that tell a backup tool, when it queries the server with {@code ECUT AVAILABLE}, how
- * the store was restored: from which continuous backup, as a test copy ({@code --drill}), or
- * without applying the erasures that followed the recovery point ({@code --as-it-was}).
+ * the store was restored: from which stores, from which continuous backup, as a test copy ({@code
+ * --drill}), or without applying the erasures that followed the recovery point ({@code
+ * --as-it-was}).
  */
 record RestoreStatusFields(
         boolean isDrill,
         Optional<Instant> drillTime,
         boolean isAsItWas,
-        Optional<RestoreOrigin.Chain> chain) {
+        Optional<RestoreOrigin.Chain> chain,
+        Optional<StoreLineage> lineage) {
     static final RestoreStatusFields NONE =
             new RestoreStatusFields(
                     /* isDrill= */ false,
                     Optional.empty(),
                     /* isAsItWas= */ false,
+                    Optional.empty(),
                     Optional.empty());
 
     /** Reads the marks of a node. Blocks. */
@@ -37,14 +41,16 @@ record RestoreStatusFields(
                         || (cluster != null && cluster.topology().hasPeerInRestoreDrill()),
                 RestoreDrillBackupDetector.restoreTimeOf(directory),
                 SkippedErasuresMarkerFile.existsIn(directory),
-                Optional.ofNullable(node.restoreState().origin()).map(RestoreOrigin::chain));
+                Optional.ofNullable(node.restoreState().origin()).map(RestoreOrigin::chain),
+                Optional.ofNullable(node.lineage()));
     }
 
     int count() {
         return (isDrill ? 1 : 0)
                 + (drillTime.isPresent() ? 1 : 0)
                 + (isAsItWas ? 1 : 0)
-                + (chain.isPresent() ? 1 : 0);
+                + (chain.isPresent() ? 1 : 0)
+                + (lineage.isPresent() ? 1 : 0);
     }
 
     void write(RespWriter out) {
@@ -57,6 +63,7 @@ record RestoreStatusFields(
         if (isAsItWas) {
             out.writeField("as_it_was", true);
         }
+        lineage.ifPresent(ids -> out.writeField("lineage", ids.encode()));
         if (chain.isPresent()) {
             out.writeBulkString("origin");
             out.writeMapHeader(3);
