@@ -47,7 +47,7 @@ public enum DirectoryRole {
         if (device.list("").stream().anyMatch(name -> name.matches(OTHER_CLUSTER_FILES))) {
             return LOST_IDENTITY;
         }
-        return HistoryIdFile.HISTORY.read(device).isPresent() ? INDEPENDENT : UNMARKED_COPY;
+        return StoreLineageFile.isForkOutsideCluster(device) ? INDEPENDENT : UNMARKED_COPY;
     }
 
     private static boolean hasBeenReplica(Device device) throws IOException {

@@ -1,11 +1,13 @@
 package io.sierra.storage.meta;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.CorruptFileException;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -22,7 +24,7 @@ public final class StoreLineageFile {
 
     /** Returns the lineage of a directory in any {@link DirectoryRole}. */
     public static StoreLineage ofDirectory(Device device, StoreMetadata meta) throws IOException {
-        if (DirectoryRole.of(device).mayRunStandalone()) {
+        if (DirectoryRole.of(device) == DirectoryRole.INDEPENDENT) {
             return ofSingleServer(device, meta);
         }
         Optional<StoreLineage> lineage =
@@ -64,6 +66,19 @@ public final class StoreLineageFile {
         write(device, PATH, parent.leadingTo(StoreLineage.idOfHistory(history)));
     }
 
+    /**
+     * Returns true after a {@link #fork}, unless the store is known to have founded a cluster
+     * since.
+     */
+    static boolean isForkOutsideCluster(Device device) throws IOException {
+        List<UUID> ancestors =
+                readIfIntact(device, PATH).map(StoreLineage::ancestors).orElse(List.of());
+        return HistoryIdFile.HISTORY
+                .read(device)
+                .filter(history -> !ancestors.contains(StoreLineage.idOfHistory(history)))
+                .isPresent();
+    }
+
     /** Atomically writes a file of this format, in a data directory or in a backup target. */
     public static void write(Device device, String path, StoreLineage lineage) throws IOException {
         ChecksummedFile.write(
@@ -76,9 +91,13 @@ public final class StoreLineageFile {
      * @throws CorruptFileException if the file is corrupt
      */
     public static StoreLineage read(Device device, String path) throws IOException {
+        byte[] file = AtomicFile.read(device, path);
+        if (!ChecksummedFile.hasChecksum(file)) {
+            throw new CorruptFileException("the checksum is missing");
+        }
         try {
             return StoreLineage.decode(
-                    new String(ChecksummedFile.read(device, path), StandardCharsets.US_ASCII));
+                    new String(ChecksummedFile.verifyAndStrip(file), StandardCharsets.US_ASCII));
         } catch (IllegalArgumentException _) {
             throw new CorruptFileException("expected a list of ids");
         }

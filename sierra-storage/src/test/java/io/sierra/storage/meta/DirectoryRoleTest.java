@@ -14,6 +14,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.util.Random;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -68,6 +69,18 @@ final class DirectoryRoleTest {
 
         create(clusterFile);
         assertThat(DirectoryRole.of(disk)).isEqualTo(LOST_IDENTITY);
+    }
+
+    @Test
+    void founderThatHasLostAllClusterFiles_foundsNoSecondCluster() throws IOException {
+        createReplica();
+        StoreLineageFile.fork(disk, StoreLineage.of(new UUID(0, 1)));
+        assertThat(DirectoryRole.of(disk)).isEqualTo(INDEPENDENT);
+
+        StoreLineageFile.write(
+                disk, StoreLineageFile.PATH, StoreLineageFile.ofClusterNode(disk, new UUID(0, 2)));
+
+        assertThat(DirectoryRole.of(disk)).isEqualTo(UNMARKED_COPY);
     }
 
     @Test
