@@ -18,6 +18,7 @@ from ._routing.endpoint import Endpoint
 from ._routing.node import Node
 from ._routing.pool import AsyncPool, BlockingPool, Pool
 from ._routing.router import Router
+from ._routing.slots import Ticket
 from ._store import Store
 
 __all__ = ["AsyncMemoryStore", "MemoryStore"]
@@ -58,10 +59,10 @@ class _MemoryPool(Pool):
     async def release(self, node: Node, connection: Connection) -> None:
         return
 
-    async def take_slot(self, timeout: float) -> bool:
+    async def take_slot(self, ticket: Ticket, deadline: Deadline) -> bool:
         return True
 
-    def return_slot(self) -> None:
+    def return_slot(self, ticket: Ticket) -> None:
         return
 
 

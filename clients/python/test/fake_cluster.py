@@ -56,7 +56,7 @@ class FakeNode(FakeServer):
         return node_line(self.index, self.advertised, self.state, self.up_since, self.tls_address)
 
     def hello(self, command):
-        return {"proto": 3, "num_partitions": 3, "node": self.index, "cluster_id": self.cluster.id}
+        return {"proto": 3, "num_partitions": 3, "node": self.index, "cluster_id": self.cluster.id} | self.cluster.store
 
     def info(self, command):
         if command[1] != "cluster":
@@ -72,6 +72,7 @@ class FakeCluster:
 
     def __init__(self, cluster_id="cluster-a"):
         self.id = cluster_id
+        self.store = {}  # the fields of HELLO that 0.11.0 lacks
         self.leaders = [0, 1, 2]
         self.nodes = [FakeNode(self, index) for index in range(3)]
 

@@ -21,6 +21,11 @@ def replies(*kinds):
     return [(kind, reply) for kind, reply in ERROR_REPLIES if kind in kinds]
 
 
+def forget_connections(store):
+    """Makes the next call connect to the first address again."""
+    getattr(store, "_store", store)._pool.router.listed[0].connections.clear()
+
+
 async def until_received(server, name, count=1):
     while len(server.received(name)) < count:
         await asyncio.sleep(0.005)
@@ -66,8 +71,10 @@ def test_moves_to_the_next_node_and_stays(connect, server, second_server, fault)
 
 @pytest.mark.parametrize(("silent_from", "is_unknown"), [("INFO", False), ("EAPPEND", True)])
 def test_timeout_reports_the_outcome_and_leaves_the_node(connect, server, second_server, silent_from, is_unknown):
-    server.script(silent_from, SILENCE)
     store = connect(server.url, second_server.url, timeout=1)
+    store.read("cart")
+    forget_connections(store)
+    server.script(silent_from, SILENCE)
     with pytest.raises(RetryTimeoutError) as raised:
         store.append("cart", EVENT)
     assert raised.value.outcome_unknown == is_unknown
@@ -166,10 +173,14 @@ def test_polls_and_canceled_calls_keep_no_slot(server):
 
 @pytest.mark.parametrize("silent_from", ["INFO", "EAPPEND"])
 def test_canceled_calls_reveal_a_silent_node(server, second_server, monkeypatch, silent_from):
-    server.defaults[silent_from] = SILENCE
+    monkeypatch.setattr("sierradb._routing.discovery._WATCH_SECONDS", 600)
 
     async def main():
         async with AsyncStore.connect(server.url, second_server.url) as store:
+            await store.read("cart")
+            forget_connections(store)
+            server.commands.clear()
+            server.defaults[silent_from] = SILENCE
             for count in (1, 2):
                 call = asyncio.create_task(store.append("cart", EVENT))
                 await until_received(server, silent_from, count)
@@ -182,11 +193,15 @@ def test_canceled_calls_reveal_a_silent_node(server, second_server, monkeypatch,
     assert len(server.received(silent_from)) == 2
 
 
-def test_burst_opens_few_connections_and_leaves_a_silent_node_together(server, second_server):
-    server.defaults["INFO"] = SILENCE
+def test_burst_opens_few_connections_and_leaves_a_silent_node_together(server, second_server, monkeypatch):
+    monkeypatch.setattr("sierradb._routing.discovery._WATCH_SECONDS", 600)
 
     async def main():
-        async with AsyncStore.connect(server.url + "?socket_timeout=0.2", second_server.url) as store:
+        async with AsyncStore.connect(server.url + "?socket_timeout=1", second_server.url) as store:
+            await store.read("cart")
+            forget_connections(store)
+            server.commands.clear()
+            server.defaults["INFO"] = SILENCE
             await asyncio.gather(*(store.append("cart", EVENT) for _ in range(30)))
 
     asyncio.run(main())

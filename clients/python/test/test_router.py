@@ -113,24 +113,21 @@ def test_routes_end_when_the_current_address_leads_to_another_store(router, memb
     assert (address_for(router, 1), router.node_after(router.current)) == (None, router.current)
 
 
-@pytest.mark.parametrize("membership", [None, Membership(b"b", 0, 3)])
-def test_listed_address_that_moves_to_another_store_overrules_the_discovered_nodes(router, membership):
-    listed, *discovered = router.nodes
+def test_new_store_ends_the_use_of_the_discovered_nodes(router):
+    listed, discovered, _ = router.nodes
     router.on_failure(listed)
-    assert router.on_hello(listed, membership) == discovered
-    router.on_failover(discovered[0])  # by a request that was in flight
-    assert (router.current, router.home, router.nodes) == (listed, membership, [listed])
+    router.start_over()
+    router.on_failover(discovered)  # by a request that was in flight
+    assert (router.current, router.home, router.nodes) == (listed, None, [listed])
 
 
-def test_listed_address_that_never_led_to_the_cluster_overrules_nothing():
-    router = new_router("redis://node0:1", "redis://other:1")
-    verify(router, router.current, 0)
-    report(router, node_line(1, "node1:1"))
-    _, other, discovered = router.nodes
-    verify(router, discovered, 1)
-    router.on_failover(discovered)
-    verify(router, other, 0, b"b")
-    assert (router.current, router.home.cluster_id) == (discovered, b"a")
+@pytest.mark.parametrize(("state", "returns"), [("up", True), ("down", False)])
+def test_listed_node_becomes_current_again_unless_it_is_cut_off(router, state, returns):
+    listed = router.current
+    router.on_failure(listed)
+    verify(router, listed, 0)
+    report(router, node_line(0, "node0:1", state), node_line(1, "node1:1"))
+    assert (router.current is listed) == returns
 
 
 @pytest.mark.parametrize(

@@ -12,10 +12,12 @@ from .._concurrency.deadline import Deadline
 from .._concurrency.turns import Contender
 from .._errors import RetryTimeoutError, SierraError, WrongVersionError, is_outcome_unknown, is_retryable, translate
 from .._protocol import EXEC, MULTI, Command, Reply
+from .affinity import UnusableNodeError
 from .connection import Connection
 from .node import Node
 from .pool import Pool
 from .router import SUSPICIOUS_SILENCE_SECONDS
+from .slots import Ticket
 
 log = logging.getLogger("sierradb")
 
@@ -46,6 +48,7 @@ class Call:
         self._backoff = _FIRST_BACKOFF_SECONDS
         self._next_node: Node | None = None
         self._uses_routes = True
+        self._sent_at = 0.0
         self._unresolved_writes = 0  # the attempts of the current write that may be stored
 
     @property
@@ -72,29 +75,39 @@ class Call:
         The commands concern the partitions of `streams`. Without streams, they go to the current node.
         """
         has_warned = False
+        failure = "no time is left"
         while True:
-            await self._admit()
+            ticket = Ticket(streams)
+            node = None
             try:
+                await self._admit(ticket, failure)
+                if not self._pool.affinity.lineage:
+                    await self._pool.elect_store(self._deadline)
                 leader = self._router.route(streams) if self._uses_routes and not self._next_node else None
                 if leader and (replies := await self._try_leader(leader, commands, streams, is_write)):
                     return replies
                 node = self._next_node or self._router.current  # in the same slot, so that no request overtakes
                 return await self._send_to(node, commands, is_write, self._deadline)
-            except (redis.RedisError, OSError) as cause:
-                error = translate(cause)
+            except (redis.RedisError, OSError) as raised:
+                cause = raised.with_traceback(None)
             finally:
                 if not self._is_consumer:
-                    self._pool.return_slot()
+                    self._pool.return_slot(ticket)
 
+            error = translate(cause)
             self._raise_if_final(error, is_write)
-            self._next_node = self._router.node_after(node)
-            if error.code == "CONNECTION" and not self._deadline.is_stopped():
-                await self._pool.abandon(node)
+            failure = f"{error} (from {node.endpoint.address})" if node else str(error)
+            if node:
+                self._next_node = self._router.node_after(node)
+                if error.code == "CONNECTION" and not self._deadline.is_stopped():
+                    await self._leave(node, cause)
             self._pool.discovery.refresh_if_due()
-            failure = f"{error} (from {node.endpoint.address})"
-            if not has_warned and self._deadline.remaining():
+            is_logged = node is not None and node.is_foreign
+            if not has_warned and not is_logged and self._deadline.remaining():
                 log.warning("retrying after %s", failure)
                 has_warned = True
+            if error.code == "CONNECTION" and (mismatch := self._pool.affinity.describe_mismatch()):
+                failure = f"CONNECTION {mismatch}"
             await self.pause(failure)
 
     def note_leader(self, appended: dict[bytes, Reply]) -> None:
@@ -123,12 +136,20 @@ class Call:
             self._next_node = self._router.node_after(self._router.current)
         await self.pause("the node lags, or the stream's last event is lost")
 
-    async def _admit(self) -> None:
-        remaining = self._deadline.remaining()
-        if not remaining:
-            raise self._timeout("no time is left")
-        if not self._is_consumer and not await self._pool.take_slot(remaining):
-            raise self._timeout("all connections are busy; max_connections sets their number")
+    async def _admit(self, ticket: Ticket, last_failure: str) -> None:
+        if not self._deadline.remaining():
+            raise self._timeout(last_failure)
+        if not self._is_consumer and not await self._pool.take_slot(ticket, self._deadline):
+            reason = self._pool.affinity.describe_mismatch()
+            raise self._timeout(reason or "all connections are busy; max_connections sets their number")
+
+    async def _leave(self, node: Node, cause: Exception) -> None:
+        """Makes other calls avoid a node, unless it has merely held a request for a partition without a leader."""
+        is_serving = monotonic() - node.served_at < SUSPICIOUS_SILENCE_SECONDS
+        if isinstance(cause, UnusableNodeError):
+            self._router.on_failure(node)  # behind a load balancer, its other connections can be good
+        elif not (isinstance(cause, TimeoutError) and is_serving and node.served_at > self._sent_at):
+            await self._pool.abandon(node)
 
     async def _try_leader(
         self, leader: Node, commands: Sequence[Command], streams: Sequence[str], is_write: bool
@@ -137,15 +158,17 @@ class Call:
         self._pool.discovery.refresh_if_due()  # the caller may cancel each request before its end
         try:
             return await self._send_to(leader, commands, is_write, self._patience_with(leader))
-        except (redis.RedisError, OSError) as cause:
-            error = translate(cause)
+        except (redis.RedisError, OSError) as raised:
+            cause = raised.with_traceback(None)
+        error = translate(cause)
         if isinstance(error, WrongVersionError):
             self._raise_if_final(error, is_write)
 
         self._uses_routes = False
         if error.code in _NODE_FAILURES:
-            log.warning("retrying after %s (from %s)", error, leader.endpoint.address)
-            await self._pool.abandon(leader)
+            if not leader.is_foreign:
+                log.warning("retrying after %s (from %s)", error, leader.endpoint.address)
+            await self._leave(leader, cause)
         elif is_retryable(error, is_write=is_write):
             self._router.on_rejection(streams)
         return None
@@ -163,13 +186,13 @@ class Call:
         return Deadline(self._deadline.remaining() / 2, has_failed)
 
     async def _send_to(self, node: Node, commands: Sequence[Command], is_write: bool, limit: Deadline) -> list[Reply]:
-        sent_at = monotonic()
+        self._sent_at = monotonic()
         try:
             replies = await self._exchange(node, commands, is_write, limit)
         except redis.RedisError, OSError:
             raise
         except BaseException:
-            self._router.on_cancellation(node, sent_at)
+            self._router.on_cancellation(node, self._sent_at)
             raise
         if node is self._next_node:
             self._router.on_failover(node)
@@ -193,7 +216,7 @@ class Call:
             await self._pool.release(node, connection)
             raise
         except BaseException:
-            await connection.close()
+            await node.close(connection)
             raise
         await self._pool.release(node, connection)
         return replies

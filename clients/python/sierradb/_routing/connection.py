@@ -140,6 +140,8 @@ class BlockingConnection(Connection):
             _discard_unsent_data_on_close(self._socket)
 
     async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
+        if self._is_disconnected():
+            raise ConnectionError("the connection is closed")
         request = _pack(self._redis, commands)
         wait = deadline.next_check()  # before sending, so that a stop does not discard a prompt reply
         self._set_timeout(wait if len(request) < _SMALL_REQUEST_BYTES else deadline.timeout())
@@ -163,9 +165,13 @@ class BlockingConnection(Connection):
         if sock and sock.gettimeout() != seconds:  # saves a system call
             sock.settimeout(seconds)
 
+    def _is_disconnected(self) -> bool:
+        """redis-py would reconnect by itself, and possibly to another store."""
+        return self._socket is not None and self._socket.fileno() < 0
+
     def is_alive(self) -> bool:
         try:
-            return not self._redis.can_read()
+            return not self._is_disconnected() and not self._redis.can_read()
         except redis.RedisError, OSError:
             return False
 

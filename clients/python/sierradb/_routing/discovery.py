@@ -5,13 +5,16 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass
 from functools import partial
+from time import monotonic
 from typing import Protocol
 
 from .._concurrency.deadline import Deadline
 from .._concurrency.signal import Signal
 from .._protocol import Command, Reply
+from .affinity import Affinity, UnusableNodeError
 from .connection import Connection
 from .identity import HELLO, Membership
+from .lineage import Relation
 from .node import Node
 from .router import Router
 from .topology import Topology
@@ -19,10 +22,15 @@ from .topology import Topology
 log = logging.getLogger("sierradb")
 
 _CHECK_SECONDS = 5
+_WATCH_SECONDS = 2
 _STOP_SECONDS = 0.2  # a thread cannot be interrupted while it connects, and then ends by itself
 
 
 class _Pool(Protocol):
+    affinity: Affinity
+
+    async def admit(self, node: Node, connection: Connection, hello: Reply, asked_at: float) -> None: ...
+    async def note_failure(self, node: Node, asked_at: float) -> None: ...
     async def acquire(self, node: Node, deadline: Deadline) -> Connection: ...
     async def release(self, node: Node, connection: Connection) -> None: ...
     async def sleep(self, seconds: float) -> None: ...
@@ -46,12 +54,17 @@ class Discovery:
         self.is_stopped = not router.can_route
         self._pool = pool
         self._router = router
+        self._watch_at = 0.0
         self._lock = threading.RLock()  # a signal handler can close the store
         self._jobs: dict[Node | None, _Job] = {}  # the running check of each node, and under None the running refresh
 
     def refresh_if_due(self) -> None:
+        if self.is_stopped or not self._pool.affinity.lineage:
+            return
         if self._router.schedule.is_due():
             self._start(None, self._refresh)
+        if monotonic() >= self._watch_at:
+            self._watch_listed()
 
     async def stop(self) -> None:
         self.is_stopped = True
@@ -64,6 +77,18 @@ class Discovery:
         deadline = Deadline(_STOP_SECONDS)
         for job in jobs:
             await job.ended.wait(deadline.remaining())
+
+    def _watch_listed(self) -> None:
+        """Checks the listed addresses while none of them serves a call, and all nodes if a successor has answered."""
+        router, now = self._router, monotonic()
+        self._watch_at = max(node.served_at for node in router.listed) + _WATCH_SECONDS
+        if now < self._watch_at:
+            return
+        self._watch_at = now + _WATCH_SECONDS
+        if len(router.nodes) > 1:  # otherwise, the calls try the only address
+            has_successor = any(node.answer.relation is Relation.SUCCESSOR for node in router.listed)
+            for node in router.nodes if has_successor else router.listed:
+                self._start(node, partial(self._check, node))
 
     def _start(self, subject: Node | None, work: Callable[[], Awaitable[object]]) -> None:
         """Runs one job at a time for each subject."""
@@ -113,10 +138,7 @@ class Discovery:
         if answer is None:
             return False
         membership, replies = answer
-        if membership is None and router.home is None:
-            router.schedule.stop()  # a single server has replaced the cluster
-            return True
-        if membership is None or not membership.cluster_id or not router.is_in_cluster(source):
+        if membership is None or not router.is_in_cluster(source):
             return False
         if replies and isinstance(replies[0], bytes):  # an error if the user may not run INFO
             info = replies[0].decode(errors="replace")
@@ -127,29 +149,32 @@ class Discovery:
 
     async def _check(self, node: Node, *commands: Command) -> tuple[Membership | None, list[Reply]] | None:
         """Verifies a node. Returns its membership and its replies to further commands, or None after a failure."""
+        asked_at = monotonic()
         try:
-            hello, *replies = await self._exchange(node, [HELLO, *commands])
-            membership = Membership.of(hello)
+            hello, *replies = await self._exchange(node, commands, asked_at)
         except Exception as error:  # any server can answer at an address
             if not self.is_stopped:
                 log.debug("not routing to %s: %s", node.endpoint.address, error)
                 node.is_verified = False
+                if not isinstance(error, UnusableNodeError):
+                    await node.close_idle()
+                    await self._pool.note_failure(node, asked_at)
             return None
-        retired_nodes = self._router.on_hello(node, membership)
-        node.is_verified = bool(membership and membership.cluster_id)
-        for retired in retired_nodes:
-            await retired.close_idle()
-        return membership, replies
+        if node.is_listed and not node.is_verified and not self._router.current.is_listed:
+            self._router.refresh_soon()  # which returns to this address
+        node.is_verified = True
+        return Membership.of(hello), replies
 
-    async def _exchange(self, node: Node, commands: list[Command]) -> list[Reply]:
+    async def _exchange(self, node: Node, commands: tuple[Command, ...], asked_at: float) -> list[Reply]:
         deadline = Deadline(min(_CHECK_SECONDS, node.endpoint.reply_timeout), lambda: self.is_stopped)
         deadline.timeout()  # takes no connection after a stop
         connection = await self._pool.acquire(node, deadline)
         try:
-            replies = await connection.exchange(commands, deadline)
+            replies = await connection.exchange([HELLO, *commands], deadline)
             deadline.timeout()  # after a stop, the pool may belong to another event loop
+            await self._pool.admit(node, connection, replies[0], asked_at)
         except BaseException:
-            await connection.close()
+            await node.close(connection)
             raise
         await self._pool.release(node, connection)
         return replies

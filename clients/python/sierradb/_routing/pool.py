@@ -2,7 +2,6 @@
 
 import asyncio
 import os
-import queue
 import threading
 import time
 from abc import ABC, abstractmethod
@@ -15,20 +14,24 @@ import redis
 
 from .._concurrency.blocking import refuse_async, resolve, run, start_thread
 from .._concurrency.deadline import STOP_POLL_SECONDS, Deadline
-from .._concurrency.permits import Permits
 from .._concurrency.signal import AsyncSignal, BlockingSignal, Signal
 from .._concurrency.turns import Turns
 from .._concurrency.watchdog import Watchdog
-from .._errors import SierraError
+from .._errors import SierraError, is_retryable, translate
+from .._protocol import Reply
 from .._tracing import Tracing
+from .affinity import Affinity, UnusableNodeError
 from .connection import AsyncConnection, BlockingConnection, Connection
 from .discovery import Discovery
+from .election import Election
 from .endpoint import Endpoint
 from .identity import HELLO, Membership
+from .lineage import StoreIdentity
 from .node import Node
 from .router import Router
 from .server_version import INFO_SERVER, check_server_version
 from .shortcut import Shortcut
+from .slots import Slots, Ticket
 from .tls import TlsContexts
 
 _HANDSHAKE_SECONDS = 5
@@ -43,7 +46,7 @@ _background_tasks: set[asyncio.Task[None]] = set()  # an event loop keeps only w
 class Pool(ABC):
     """Opens connections, and keeps the idle ones.
 
-    Slots limit the number of concurrent requests to all nodes together, so a single slot keeps requests in order.
+    Slots limit the number of concurrent requests to all nodes together, so a single slot keeps appends in order.
     Consumers take no slot, so their polls never delay a decision.
     """
 
@@ -51,6 +54,7 @@ class Pool(ABC):
 
     def __init__(self, router: Router) -> None:
         self.router = router
+        self.affinity = Affinity(router)
         self.discovery = Discovery(self, router)
         self.is_closed = False
         self.append_many = Shortcut()
@@ -59,6 +63,7 @@ class Pool(ABC):
         self.snapshot_warnings: dict[str, object] = {}  # by cause
         self._slot_count = min(router.nodes[0].endpoint.max_connections, _MAX_SLOTS)
         self._owner: object = None
+        self._election: Election | None = None
         self._consumers: dict[Signal, float] = {}  # the end and the grace period of each worker and projection
 
     def require_open(self, *, for_consumer: bool = False) -> None:
@@ -74,14 +79,57 @@ class Pool(ABC):
             self.discovery = Discovery(self, self.router)
             for node in self.router.nodes:
                 node.forget_connections()
+            self.affinity.reset_lock()
+            self._election = None
+            self._election_lock = threading.RLock()
             self._tls = TlsContexts()
             self._consumers = {}
             self.turns = Turns(self.new_signal)
             self.watchdog = Watchdog()
             self.checkpoint_polls: dict[Hashable, Any] = {}
             self.checkpoint_polls_lock = threading.Lock()
-            self._reset_slots()
+            self._slots = Slots(self._slot_count, self.router.partitions_of, self.new_signal)
             self._owner = owner
+
+    async def take_slot(self, ticket: Ticket, deadline: Deadline) -> bool:
+        """Returns False after the deadline. In every case, the caller must return the slot."""
+        return await self._slots.take(ticket, deadline)
+
+    def return_slot(self, ticket: Ticket) -> None:
+        self._slots.give_back(ticket)
+
+    async def elect_store(self, deadline: Deadline) -> None:
+        """Chooses among the stores of several listed addresses. With one address, the first connection decides."""
+        with self._election_lock:
+            election = self._election
+            if election is None or election.has_ended:
+                if self.affinity.lineage or len(self.router.listed) == 1:
+                    return
+                election = self._election = Election(self)
+        try:
+            await election.wait(deadline)
+        finally:
+            if election.has_ended:
+                await self._close_unadmitted(self.router.listed)
+
+    async def admit(self, node: Node, connection: Connection, hello: Reply, asked_at: float) -> None:
+        """Raises UnusableNodeError unless the reply to HELLO is from the client's store."""
+        if isinstance(hello, redis.ResponseError):
+            raise hello
+        nodes, lineage = self.router.nodes, self.affinity.lineage
+        try:
+            self.affinity.admit(node, connection, StoreIdentity.of(hello), asked_at)
+            self.router.on_hello(node, Membership.of(hello))
+        finally:
+            if self.affinity.lineage is not lineage:
+                await self._close_unadmitted(nodes)
+
+    async def note_failure(self, node: Node, asked_at: float) -> None:
+        """Records that an address does not answer, after which the client may follow a successor."""
+        nodes, lineage = self.router.nodes, self.affinity.lineage
+        self.affinity.on_failure(node, asked_at)
+        if self.affinity.lineage is not lineage:
+            await self._close_unadmitted(nodes)
 
     async def acquire(self, node: Node, deadline: Deadline) -> Connection:
         return await self._reuse(node) or await self._open_in_turn(node, deadline)
@@ -89,7 +137,7 @@ class Pool(ABC):
     async def release(self, node: Node, connection: Connection) -> None:
         connection.idle_since = time.monotonic()
         node.idle.append(connection)
-        if node.is_retired or (self.is_closed and not self._consumers):
+        if connection not in node.connections or node.is_retired or (self.is_closed and not self._consumers):
             await node.close_idle()
 
     async def abandon(self, node: Node) -> None:
@@ -123,6 +171,9 @@ class Pool(ABC):
     async def close(self) -> None:
         self.adopt()
         self.is_closed = True
+        if self._election:
+            await self.sleep(0)  # a task that is canceled before its start would never report its end
+            self._election.cancel()
         await self.discovery.stop()
         if not _is_inside_consumer.get():  # a handler, or a signal handler in its thread, would wait for itself
             for ended, grace in self._consumers.copy().items():
@@ -131,10 +182,16 @@ class Pool(ABC):
 
     async def _reuse(self, node: Node) -> Connection | None:
         while connection := node.take_idle():
-            if time.monotonic() - connection.idle_since < _TRUSTED_IDLE_SECONDS or connection.is_alive():
+            is_trusted = time.monotonic() - connection.idle_since < _TRUSTED_IDLE_SECONDS
+            if connection in node.connections and (is_trusted or connection.is_alive()):
                 return connection
-            await connection.close()
+            await node.close(connection)
         return None
+
+    async def _close_unadmitted(self, nodes: list[Node]) -> None:
+        for node in nodes:
+            if not node.connections:
+                await node.close_idle()
 
     async def _close_all_idle(self) -> None:
         for node in self.router.nodes:
@@ -159,25 +216,36 @@ class Pool(ABC):
             handshakes.give_back()
 
     async def _open(self, node: Node, deadline: Deadline) -> Connection:
+        asked_at = time.monotonic()
+        try:
+            return await self._shake_hands(node, deadline, asked_at)
+        except UnusableNodeError:
+            raise
+        except (redis.RedisError, OSError) as cause:
+            if deadline.remaining():
+                await self.note_failure(node, asked_at)
+            error = translate(cause)
+            if not is_retryable(error, is_write=False) and self._may_be_foreign(node):
+                raise UnusableNodeError(f"{node.endpoint.address} rejects this client: {error}") from cause
+            raise
+
+    async def _shake_hands(self, node: Node, deadline: Deadline, asked_at: float) -> Connection:
         deadline = deadline.within(min(_HANDSHAKE_SECONDS, node.endpoint.reply_timeout))
         connection = self._create(node.endpoint, deadline)
         try:
             await connection.open()
             info, hello = await connection.exchange([INFO_SERVER, HELLO], deadline)
             check_server_version(info)
-            for retired in self.router.on_hello(node, Membership.of(hello)):
-                await retired.close_idle()
+            await self.admit(node, connection, hello, asked_at)
         except BaseException:
-            await connection.close()
+            await node.close(connection)
             raise
         return connection
 
-    @abstractmethod
-    async def take_slot(self, timeout: float) -> bool:
-        """Returns False after the timeout."""
-
-    @abstractmethod
-    def return_slot(self) -> None: ...
+    def _may_be_foreign(self, node: Node) -> bool:
+        """A server that rejects the login does not name its store, so its error is final only if no node remains."""
+        has_alternative = any(each.is_verified for each in self.router.nodes if each is not node)
+        return self.affinity.lineage is not None and (has_alternative or not node.has_led_to_own)
 
     @abstractmethod
     async def sleep(self, seconds: float) -> None: ...
@@ -194,9 +262,6 @@ class Pool(ABC):
         """Awaits what a function of the application has returned. A blocking pool refuses awaitables."""
 
     @abstractmethod
-    def _reset_slots(self) -> None: ...
-
-    @abstractmethod
     def _current_owner(self) -> object: ...
 
     @abstractmethod
@@ -205,21 +270,10 @@ class Pool(ABC):
 
 class BlockingPool(Pool):
     is_async = False
-    _slots: queue.SimpleQueue[None]  # much faster than threading.Semaphore
 
     def __init__(self, router: Router) -> None:
         super().__init__(router)
         self.adopt()
-
-    async def take_slot(self, timeout: float) -> bool:
-        try:
-            self._slots.get(timeout=timeout if timeout < threading.TIMEOUT_MAX else None)
-        except queue.Empty:
-            return False
-        return True
-
-    def return_slot(self) -> None:
-        self._slots.put(None)
 
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
@@ -235,12 +289,6 @@ class BlockingPool(Pool):
         refuse_async(returned)
         return returned
 
-    def _reset_slots(self) -> None:
-        slots: queue.SimpleQueue[None] = queue.SimpleQueue()
-        for _ in range(self._slot_count):
-            slots.put(None)
-        self._slots = slots
-
     def _current_owner(self) -> object:
         return os.getpid()
 
@@ -250,13 +298,6 @@ class BlockingPool(Pool):
 
 class AsyncPool(Pool):
     is_async = True
-    _slots: Permits
-
-    async def take_slot(self, timeout: float) -> bool:
-        return await self._slots.take(AsyncSignal, timeout)
-
-    def return_slot(self) -> None:
-        self._slots.give_back()
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
@@ -272,9 +313,6 @@ class AsyncPool(Pool):
 
     async def result_of(self, returned: object) -> Any:
         return await resolve(returned)
-
-    def _reset_slots(self) -> None:
-        self._slots = Permits(self._slot_count)
 
     def _current_owner(self) -> object:
         loop = asyncio.get_running_loop()

@@ -5,6 +5,7 @@ from time import monotonic
 
 from .endpoint import Endpoint
 from .identity import Membership
+from .lineage import Answer, Relation
 from .node import Node
 from .partition_key import partition_of
 from .schedule import RefreshSchedule
@@ -21,9 +22,9 @@ class Router:
     """
 
     def __init__(self, endpoints: Sequence[Endpoint], *, discovers: bool) -> None:
-        self._listed = [Node(endpoint) for endpoint in endpoints]
-        self.nodes = self._listed  # followed by the discovered nodes; replaced, but never changed
-        self.current = self._listed[0]
+        self.listed = [Node(endpoint) for endpoint in endpoints]
+        self.nodes = self.listed  # followed by the discovered nodes; replaced, but never changed
+        self.current = self.listed[0]
         self.home: Membership | None = None  # of the last current node that has answered; None for a single server
         self.schedule = RefreshSchedule()
         # Discovered addresses get the settings of this endpoint, so one URL with TLS rules out plain text.
@@ -47,10 +48,14 @@ class Router:
                 return None if node is self.current else node
         return None
 
+    def partitions_of(self, streams: Sequence[str]) -> frozenset[int] | None:
+        """Returns None unless the store is known to be a cluster."""
+        home = self.home
+        return frozenset(partition_of(stream, home.partitions) for stream in streams) if home else None
+
     def is_route(self, node: Node) -> bool:
         """Returns whether the address is known to lead to one particular node, which is up."""
-        is_up = node.is_verified and node.index not in self._unavailable
-        return is_up and not node.is_balanced and self.is_in_cluster(node)
+        return self._is_up(node) and not node.is_balanced
 
     def is_in_cluster(self, node: Node) -> bool:
         home, membership = self.home, node.membership
@@ -59,32 +64,37 @@ class Router:
     def node_after(self, node: Node) -> Node:
         """Returns the next node for a failover. It can be reported as down, because the reporter may be cut off."""
         nodes = self.nodes
-        later = nodes[nodes.index(node) + 1 :] if node in nodes else []
-        usable = (each for each in later if each.is_listed or (each.is_verified and self.is_in_cluster(each)))
-        return next(usable, nodes[0])
+        start = nodes.index(node) + 1 if node in nodes else 0
+        candidates = nodes[start:] + nodes[:start]
+        for each in candidates:
+            if not each.is_foreign and (each.is_listed or (each.is_verified and self.is_in_cluster(each))):
+                return each
+        return next(each for each in candidates if each.is_listed)
 
-    def on_hello(self, node: Node, membership: Membership | None) -> list[Node]:
-        """Records which server has answered at an address. Returns the nodes that this has retired.
+    def start_over(self) -> None:
+        """Forgets the nodes and leaders of any earlier store, once the client has chosen a store."""
+        self._replace_discovered([])
+        self._leaders = {}
+        self._unavailable = frozenset()
+        self.schedule.stop()
+        self.home = None
+        for node in self.listed:
+            node.is_balanced = False
+            if not node.connections:
+                node.membership = None
+            node.is_verified = bool(node.connections)
+        promising = (node for node in self.listed if node.answer.relation is Relation.OWN or node.answer == Answer())
+        self.current = next(promising, self.listed[0])
+        self._set_home(self.current.membership)
 
-        A listed address that moves to another store, as after a restore, overrules the discovered nodes.
-        """
-        if membership and not membership.cluster_id:
-            node.is_verified = False
-            if self.home is None:
-                self.schedule.hasten()  # the node may be about to join
-            return []
+    def on_hello(self, node: Node, membership: Membership | None) -> None:
+        """Records which node of the client's store has answered at an address."""
         if node.membership not in (None, membership) and not node.is_balanced:
             node.is_balanced = True
             self.refresh_soon()
-        was_in_cluster = self.is_in_cluster(node)
         node.membership = membership
-        has_moved = node.is_listed and was_in_cluster and not self.is_in_cluster(node)
-        if has_moved and not self.current.is_listed:
-            self.current = node
-        if node is not self.current:
-            return []
-        self._set_home(membership)
-        return self._replace_discovered([]) if has_moved else []
+        if node is self.current:
+            self._set_home(membership)
 
     def on_failover(self, node: Node) -> None:
         """Stays with a node that has answered a repeated request."""
@@ -93,6 +103,7 @@ class Router:
 
     def on_answer(self, node: Node) -> None:
         node.silent_since = None
+        node.served_at = monotonic()
         if node is self.current and node.membership is not self.home:
             self._set_home(node.membership)
 
@@ -123,8 +134,9 @@ class Router:
         node.is_verified = False
         node.silent_since = None
         if self.current is node:
-            successor = self.current = self.node_after(node)
-            successor.silent_since = None
+            verified = (each for each in self.nodes if self._is_up(each))
+            replacement = self.current = next(verified, None) or self.node_after(node)
+            replacement.silent_since = None
         self.refresh_soon()
 
     def on_topology(self, topology: Topology) -> list[Node]:
@@ -137,19 +149,24 @@ class Router:
             endpoint = self.template.relocated(advertisement)
             if not self._is_listed(advertisement, endpoint):
                 discovered.append(known.get(advertisement.identity) or Node(endpoint))
+        if not self.current.is_listed:  # a listed node that is cut off answers too, but is reported as down
+            self.current = next(filter(self._is_up, self.listed), self.current)
         return self._replace_discovered(discovered)
 
     def refresh_soon(self) -> None:
         if self.home:
             self.schedule.hasten()
 
+    def _is_up(self, node: Node) -> bool:
+        return node.is_verified and node.index not in self._unavailable and self.is_in_cluster(node)
+
     def _replace_discovered(self, discovered: list[Node]) -> list[Node]:
         retired = [node for node in self.nodes if not node.is_listed and node not in discovered]
-        self.nodes = self._listed + discovered
+        self.nodes = self.listed + discovered
         for node in retired:
             node.is_retired = True
         if self.current.is_retired:
-            self.current = self._listed[0]
+            self.current = self.listed[0]
         return retired
 
     def _set_home(self, membership: Membership | None) -> None:
@@ -158,7 +175,7 @@ class Router:
             self.schedule.hasten()
 
     def _is_listed(self, advertisement: Advertisement, endpoint: Endpoint) -> bool:
-        for node in self._listed:
+        for node in self.listed:
             if node.endpoint.address == endpoint.address and not node.is_balanced:
                 return True
             if node.index == advertisement.identity.node_index and self.is_route(node):
