@@ -24,6 +24,7 @@ class Stage(Enum):
     MAIN = "main"
     RESTRICTED = "restricted"
     COMPACTING = "compacting"
+    SEVERAL_STORES = "several-stores"
 
 
 @dataclass(frozen=True)

@@ -16,6 +16,7 @@ from cases import Run, Stage, Steps, load_runs
 from database import Database, Postgres, in_sqlite
 from drivers import Driver
 from launcher import Launcher
+from network import Network
 from steps import Execution, Site, StepFailure
 from store import Store
 
@@ -38,16 +39,25 @@ class Suite:
         by_id = {f"run{number:04}": run for number, run in enumerate(runs)}
         restoring = {run_id: run for run_id, run in by_id.items() if run.after_restore}
         others = {run_id: run for run_id, run in by_id.items() if run_id not in restoring}
-        with self._connect(url, "original") as site:
+        stages = {run.stage for run in runs}
+        with ExitStack() as stack:
+            site = stack.enter_context(self._connect(url, "original"))
             failures = self._run_stage(Stage.FIRST, others, site)
             failures += self._run_stage(Stage.MAIN, others, site)
             with site.store.restricting_drivers():
                 failures += self._run_stage(Stage.RESTRICTED, others, site)
-            if restoring:
-                failures += self._run_with_restore(restoring, site, url)
-        if any(run.stage is Stage.COMPACTING for run in runs):
-            with self._start("compacting", _SHORT_DELAY) as site:
-                failures += self._run_stage(Stage.COMPACTING, others, site)
+            urls = {"original": url}
+            if restoring or Stage.SEVERAL_STORES in stages:
+                restore_failures, urls["restored"] = self._run_with_restore(restoring, site, url, stack)
+                failures += restore_failures
+            if stages & {Stage.COMPACTING, Stage.SEVERAL_STORES}:
+                urls["foreign"] = stack.enter_context(self._launcher.serving("compacting", _SHORT_DELAY))
+            if Stage.SEVERAL_STORES in stages:
+                with closing(Network(urls)) as network:
+                    failures += self._run_stage(Stage.SEVERAL_STORES, others, site._replace(network=network))
+            if Stage.COMPACTING in stages:
+                with self._connect(urls["foreign"], "compacting") as compacting:
+                    failures += self._run_stage(Stage.COMPACTING, others, compacting)
         return failures
 
     def _run_stage(self, stage: Stage, runs: dict[str, Run], site: Site) -> int:
@@ -60,8 +70,8 @@ class Suite:
         with self._database(run_id, run.roles.get("database")) as database:
             return passes(Execution(run, run_id, database), run.steps, site)
 
-    def _run_with_restore(self, runs: dict[str, Run], original: Site, url: str) -> int:
-        """Returns the number of failures. All runs share one backup and one restore."""
+    def _run_with_restore(self, runs: dict[str, Run], original: Site, url: str, servers: ExitStack) -> tuple[int, str]:
+        """Returns the number of failures, and the URL of the restored store. All runs share one backup and restore."""
         with ExitStack() as stack:
             passing = [
                 Execution(run, run_id, stack.enter_context(self._database(run_id, run.roles.get("database"))))
@@ -71,14 +81,11 @@ class Suite:
             self._launcher.back_up(url)
             passing = run_phase(passing, lambda run: run.after_backup, original)
             self._launcher.restore("restored")
-            with self._start("restored", {}) as restored:
-                passing = run_phase(passing, lambda run: run.after_restore, restored)
-        return len(runs) - len(passing)
-
-    @contextmanager
-    def _start(self, name: str, settings: dict[str, str]) -> Iterator[Site]:
-        with self._launcher.serving(name, settings) as url, self._connect(url, name) as site:
-            yield site
+            restored_url = servers.enter_context(self._launcher.serving("restored", {}))
+            if passing:
+                with self._connect(restored_url, "restored") as restored:
+                    passing = run_phase(passing, lambda run: run.after_restore, restored)
+        return len(runs) - len(passing), restored_url
 
     @contextmanager
     def _connect(self, url: str, name: str) -> Iterator[Site]:

@@ -10,6 +10,7 @@ from cases import Run, Steps
 from database import Database
 from drivers import TIMEOUT_SECONDS, Driver
 from expectations import difference
+from network import Network
 from store import Store
 
 _POLL_SECONDS = 0.02
@@ -25,6 +26,7 @@ class Site(NamedTuple):
 
     store: Store
     drivers: Mapping[str, Driver]
+    network: Network | None = None
 
 
 class Execution:
@@ -63,6 +65,8 @@ class Execution:
         result: dict[str, Any]
         if role == "store":
             result = getattr(site.store, operation)(arguments)
+        elif role == "network":
+            result = getattr(site.network, operation)(arguments)
         elif role == "database":
             result = getattr(self._database, operation)(arguments)
         else:

@@ -34,6 +34,12 @@ class Store:
         time.sleep(_CLOCK_TICK_SECONDS)  # a trim in the millisecond of a consumer's start counts as later
         return {}
 
+    def id(self) -> str:
+        return str(self._send("HELLO")[b"store_id"].decode())
+
+    def has_events(self, stream: str) -> bool:
+        return self._send("ESVER", stream) is not None
+
     def compaction(self, stream: str) -> dict[str, Any]:
         (node,) = self._send("EERASED", stream)
         return {"waiting": node[b"waiting"]}

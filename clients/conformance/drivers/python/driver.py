@@ -22,19 +22,27 @@ Fields = dict[str, Any]
 
 W3C = TraceContextTextMapPropagator()
 
+clients: dict[str, Store] = {}  # of the operation `connect`
+
 
 class Operations:
     """One request. Its result also holds what an operation has seen before an error."""
 
     def __init__(self, store: Store, exporter: InMemorySpanExporter, request: Fields) -> None:
         self.result: Fields = {}
-        self._store = store
+        self._store = clients.get(request.get("client", ""), store)
         self._exporter = exporter
         self._request = request
         self._allow_trimmed = request.get("allowTrimmed", False)
         self._allow_erased = request.get("allowErased", False)
         allowed = request.get("allowExpired", False)
         self._allow_expired = datetime.fromisoformat(allowed) if isinstance(allowed, str) else allowed
+
+    def connect(self) -> None:
+        request = self._request
+        urls = [f"redis://{address}" for address in request["addresses"]]
+        store = clients[request["client"]] = Store.connect(*urls, timeout=request["timeoutMillis"] / 1000)
+        store.read("connect")
 
     def append(self) -> None:
         request = self._request
