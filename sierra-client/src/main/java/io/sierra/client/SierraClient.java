@@ -7,6 +7,7 @@ import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.connection.SslContextFactory;
+import io.sierra.client.internal.connection.StoreGuard;
 import io.sierra.client.internal.connection.UnreachableNodeTracker;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.internal.request.AppendRequest;
@@ -392,8 +393,8 @@ public final class SierraClient implements AutoCloseable {
 
         /**
          * Makes the client use only the nodes whose HELLO reply has this {@code cluster_id}. By
-         * default, the client adopts the first cluster that answers. A restored cluster has a new
-         * id.
+         * default, the client stays with the store that most listed addresses lead to, and follows
+         * it through a restore. A restored cluster has a new id.
          */
         public Builder clusterId(String id) {
             if (!id.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")) {
@@ -467,7 +468,8 @@ public final class SierraClient implements AutoCloseable {
          * Creates the client and, unless it is {@link #lazy}, connects to one of the nodes. A node
          * that has not been tried when the timeout expires still gets one short attempt.
          *
-         * @throws UnavailableException if no node responds within the timeout
+         * @throws UnavailableException if no node responds within the timeout, or if no store has
+         *     most of the listed addresses
          * @throws RefusedException if all nodes reject the login
          */
         public SierraClient connect() {
@@ -476,12 +478,9 @@ public final class SierraClient implements AutoCloseable {
                             tls, user, password, name, nodes, discovers, readsLocally, clusterId);
             List<NodeAddress> candidates = new ArrayList<>(nodes);
             Collections.rotate(candidates, ThreadLocalRandom.current().nextInt(candidates.size()));
+            connector.askListed();
             if (isLazy) {
-                SierraClient client =
-                        new SierraClient(
-                                candidates, connector, /* partitions= */ 0, timeout, onClose);
-                var unused = client.dispatcher.ping(); // connects in the background
-                return client;
+                return connectInBackground(candidates, connector);
             }
             long startNanos = System.nanoTime();
             for (long attempt = 1; ; attempt++) {
@@ -499,16 +498,29 @@ public final class SierraClient implements AutoCloseable {
                                     candidates, connector, opened.partitions(), timeout, onClose);
                     client.dispatcher.onConnected(node, opened.index());
                     return client;
+                } catch (StoreGuard.TieException e) {
+                    throw new UnavailableException(String.valueOf(e.getMessage()));
                 } catch (IOException e) {
                     if (connector.unreachable().isLoginRejected()) {
                         throw new RefusedException(e.getMessage() + " (" + node + ")");
                     }
+                }
+                if (attempt >= candidates.size() && connector.unreachable().isStoreStarting()) {
+                    return connectInBackground(candidates, connector);
                 }
                 Collections.rotate(candidates, -1);
                 if (attempt >= candidates.size() || Thread.currentThread().isInterrupted()) {
                     pauseAfter(connector.unreachable(), startNanos);
                 }
             }
+        }
+
+        private SierraClient connectInBackground(
+                List<NodeAddress> candidates, NodeConnector connector) {
+            SierraClient client =
+                    new SierraClient(candidates, connector, /* partitions= */ 0, timeout, onClose);
+            var unused = client.dispatcher.ping();
+            return client;
         }
 
         private boolean hasExpired(long startNanos) {

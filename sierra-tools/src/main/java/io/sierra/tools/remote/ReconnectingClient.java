@@ -2,6 +2,7 @@ package io.sierra.tools.remote;
 
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.StoreIdentity;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.protocol.reply.ErrorReplyClassifier;
 import io.sierra.tools.CommandFailedException;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The connection of a tool. It reconnects, and repeats a command after a temporary error, so all
- * commands must be idempotent.
+ * commands must be idempotent. It never continues on another store, not even on a restored one.
  */
 public final class ReconnectingClient implements AutoCloseable {
     private static final long FIRST_PAUSE_MILLIS = 50;
@@ -30,6 +32,9 @@ public final class ReconnectingClient implements AutoCloseable {
     private final Duration reconnectTimeout;
     private final int partitionCount;
     private @Nullable RespClient client;
+
+    /** The store of the first connection that has reported one. */
+    private @Nullable StoreIdentity store;
 
     /** Connects, or throws at once. Later failures are retried for {@code reconnectTimeout}. */
     public ReconnectingClient(RemoteServer server, Duration reconnectTimeout) {
@@ -47,6 +52,7 @@ public final class ReconnectingClient implements AutoCloseable {
         while (client == null) {
             try {
                 client = new RespClient(server);
+                requireSameStore(client.store());
                 client.requestCurrentReads(); // a stale read would silently omit events
             } catch (RespValue.RefusedException e) {
                 close();
@@ -58,6 +64,19 @@ public final class ReconnectingClient implements AutoCloseable {
             }
         }
         return client;
+    }
+
+    private void requireSameStore(Optional<StoreIdentity> reported) throws IOException {
+        if (store == null) {
+            store = reported.orElse(null);
+        } else if (reported.isEmpty()) {
+            throw new IOException("the node is fenced, or has not joined the cluster yet");
+        } else if (!reported.get().isSameAs(store)) {
+            close();
+            throw new CommandFailedException(
+                    "%s leads to store %s, but this command started with store %s. If the store was replaced on purpose, run the command again"
+                            .formatted(server, reported.get(), store));
+        }
     }
 
     public int partitionCount() {

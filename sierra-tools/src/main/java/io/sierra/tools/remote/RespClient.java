@@ -3,6 +3,7 @@ package io.sierra.tools.remote;
 import io.sierra.client.resp.MinimumServerVersion;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.StoreIdentity;
 import io.sierra.server.state.UserAccountStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -32,6 +33,7 @@ public final class RespClient implements AutoCloseable {
     private final RespConnection connection;
     private final int partitionCount;
     private final String clusterId;
+    private final Optional<StoreIdentity> store;
     private final boolean readsLocally;
 
     /**
@@ -53,6 +55,7 @@ public final class RespClient implements AutoCloseable {
             RespValue.Dictionary hello = hello(server);
             partitionCount = Math.toIntExact(hello.number("num_partitions"));
             clusterId = Objects.toString(hello.entries().get("cluster_id"), "");
+            store = StoreIdentity.of(hello);
             readsLocally = String.valueOf(hello.entries().get("reads")).equals("local");
             Optional<RespValue.Failed> tooOld = MinimumServerVersion.check(connection);
             if (tooOld.isPresent()) {
@@ -90,6 +93,11 @@ public final class RespClient implements AutoCloseable {
     /** Returns the cluster's id; empty unless the server is an active member of a cluster. */
     public String clusterId() {
         return clusterId;
+    }
+
+    /** Returns the server's store, or nothing if the node is fenced or has not joined. */
+    Optional<StoreIdentity> store() {
+        return store;
     }
 
     /** Runs a command and returns its reply as text. An error reply is thrown as an IOException. */

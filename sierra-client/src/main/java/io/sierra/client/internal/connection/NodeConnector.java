@@ -1,9 +1,11 @@
 package io.sierra.client.internal.connection;
 
+import io.sierra.client.internal.DaemonThreads;
 import io.sierra.client.resp.ExpectedNode;
 import io.sierra.client.resp.MinimumServerVersion;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.StoreIdentity;
 import io.sierra.client.resp.TlsSockets;
 import java.io.EOFException;
 import java.io.IOException;
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastUsed the IP address that last worked, by host name
  * @param discovers false to use only the listed addresses
  * @param discovered the server process that must answer at each discovered address
- * @param members decides which nodes belong to the client's cluster
+ * @param guard decides which nodes belong to the client's store
  * @param readModes decides how each connection reads
  */
 public record NodeConnector(
@@ -47,7 +49,7 @@ public record NodeConnector(
         Map<String, InetAddress> lastUsed,
         boolean discovers,
         Map<NodeAddress, ExpectedNode> discovered,
-        ClusterIdVerifier members,
+        StoreGuard guard,
         ReadMode.Selector readModes) {
     static final int TIMEOUT_MILLIS = 3_000;
 
@@ -93,17 +95,16 @@ public record NodeConnector(
             boolean discovers,
             boolean readsLocally,
             @Nullable String clusterId) {
-        UnreachableNodeTracker unreachable = new UnreachableNodeTracker(nodes);
         return new NodeConnector(
                 tls,
                 user,
                 password,
                 name,
-                unreachable,
+                new UnreachableNodeTracker(nodes),
                 new ConcurrentHashMap<>(),
                 discovers,
                 new ConcurrentHashMap<>(),
-                new ClusterIdVerifier(nodes, unreachable::isReachable, clusterId),
+                new StoreGuard(nodes, clusterId),
                 new ReadMode.Selector(readsLocally));
     }
 
@@ -120,8 +121,27 @@ public record NodeConnector(
             return opened;
         } catch (IOException e) {
             unreachable.onFailed(node, e);
+            guard.onFailed(node, e);
             throw e;
         }
+    }
+
+    /** Starts to find out which store the listed addresses lead to. */
+    public void askListed() {
+        guard.askListed(this::probe);
+    }
+
+    /** Connects in the background, only so that the guard learns where the address leads. */
+    void probe(NodeAddress node) {
+        DaemonThreads.start(
+                "sierra-client-probe",
+                () -> {
+                    try {
+                        open(node).connection().close();
+                    } catch (IOException e) {
+                        // The failure has been recorded.
+                    }
+                });
     }
 
     /** Tries each IP address of the node's host, starting with the address that last worked. */
@@ -137,8 +157,11 @@ public record NodeConnector(
                 OpenedConnection opened = open(node, address, timeoutMillis);
                 lastUsed.put(node.host(), address);
                 return opened;
+            } catch (StoreGuard.TieException e) {
+                throw e;
             } catch (IOException e) {
-                failure = e;
+                // Another store explains more than a refusal at the host's next address.
+                failure = failure instanceof StoreGuard.OtherStoreException ? failure : e;
             }
         }
         throw failure;
@@ -165,7 +188,7 @@ public record NodeConnector(
             socket.connect(new InetSocketAddress(address, node.port()), timeoutMillis);
             Socket secured =
                     tls == null ? socket : TlsSockets.begin(tls, socket, node.host(), "tls(…)");
-            if (!members.isListed(node)) {
+            if (!guard.isListed(node)) {
                 expectedAt(node).verify(secured);
             }
             RespConnection connection = new RespConnection(socket, secured);
@@ -177,7 +200,7 @@ public record NodeConnector(
             }
             int index = indexOf(hello);
             String clusterId = textOf(hello, "cluster_id");
-            members.admit(node, ReportedClusterIdentity.of(index, clusterId), socket);
+            guard.admit(node, StoreIdentity.of(hello.asDictionary()), socket, this::probe);
             ReadMode readMode = readModes.select(connection, hello.asDictionary());
             socket.setSoTimeout(0);
             return new OpenedConnection(

@@ -91,6 +91,16 @@ final class NodeDiscovery {
         }
     }
 
+    /** Forgets the nodes of a store that the client has left. */
+    synchronized void forget() {
+        configured.clear();
+        advertised.clear();
+        balanced.clear();
+        connector.discovered().clear();
+        map = ClusterTopologySnapshot.NONE;
+        refreshSoon();
+    }
+
     void refreshSoon() {
         intervalNanos.accumulateAndGet(MIN_INTERVAL_NANOS, Math::min);
     }
@@ -114,7 +124,7 @@ final class NodeDiscovery {
     }
 
     private void refresh(NodeAddress current) {
-        listed.forEach(this::probe); // also notices if another cluster has taken an address
+        listed.forEach(this::probe); // also notices if another store has taken an address
         List<NodeAddress> sources = new ArrayList<>(configured.values());
         sources.add(current);
         sources.addAll(addresses());

@@ -373,12 +373,25 @@ final class PipelinedConnection {
                 Math.min(now - lastActivity.nanos(), now - lastWriteProgressNanos));
     }
 
+    /** Removes a call that still waits for the handshake. Returns false if it is too late. */
+    private boolean withdraw(SentCall sent) {
+        synchronized (lock) {
+            if (readMode != null || !inFlight.remove(sent)) {
+                return readMode == null;
+            }
+            waitingBytes -= sent.call().command.length;
+            return true;
+        }
+    }
+
     /** Fails calls that have timed out. Their replies are still consumed when they arrive. */
     void expire(RetryingCommandSender dispatcher, long now) {
         for (SentCall sent : inFlight) {
             RemoteCall<?> call = sent.call();
             if (now - call.startedNanos > dispatcher.timeoutNanos() && !call.result.isDone()) {
-                call.mayHaveExecuted = true;
+                if (!withdraw(sent)) {
+                    call.mayHaveExecuted = true;
+                }
                 String rejection = call.lastRejection;
                 String cause = rejection == null ? "" : " after \"" + rejection + "\"";
                 dispatcher.fail(call, "timed out waiting for a reply" + cause);

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,6 +45,7 @@ public final class RetryingCommandSender implements AutoCloseable {
     private static final String CLOSED = "the client is closed";
 
     private static final long TICK_MILLIS = 50;
+    private static final long RECHECK_MILLIS = 2_000;
     private static final long INITIAL_BACKOFF_MILLIS = 5;
     private static final long MAX_BACKOFF_MILLIS = 500;
 
@@ -96,6 +98,10 @@ public final class RetryingCommandSender implements AutoCloseable {
 
     @Published private volatile Route route;
 
+    // What the last tick has seen. Timer thread only.
+    private int knownMoves;
+    private boolean wasAnyListedNodeReachable = true;
+
     /**
      * An immutable snapshot of where calls are sent.
      *
@@ -125,6 +131,9 @@ public final class RetryingCommandSender implements AutoCloseable {
         var unused =
                 timer.scheduleWithFixedDelay(
                         this::checkSessions, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+        var unusedRecheck =
+                timer.scheduleWithFixedDelay(
+                        this::recheckListed, RECHECK_MILLIS, RECHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private Route newRoute(int partitions, NodeAddress node) {
@@ -187,7 +196,11 @@ public final class RetryingCommandSender implements AutoCloseable {
     }
 
     public CompletableFuture<RespValue> ping() {
-        return start(RemoteCall.of(List.of("PING"), RemoteCall.READ, RespReader::read));
+        return start(newPing());
+    }
+
+    private static RemoteCall<RespValue> newPing() {
+        return RemoteCall.of(List.of("PING"), RemoteCall.READ, RespReader::read);
     }
 
     /** Records the partition count, which enables routing appends to leaders. */
@@ -307,6 +320,7 @@ public final class RetryingCommandSender implements AutoCloseable {
             discovery.onFailed(node);
             throw e;
         }
+        connector.guard().onMonitored(node, opened.socket());
         connectionEpoch.incrementAndGet();
         if (!hasConnected()) {
             runOnTimer(() -> onPartitions(opened.partitions()));
@@ -510,7 +524,45 @@ public final class RetryingCommandSender implements AutoCloseable {
         }
     }
 
+    /** Notices that a listed node is gone or replaced, even if all calls go to discovered nodes. */
+    private void recheckListed() {
+        connector.guard().recheck(connector::probe);
+        if (sessions.stream().allMatch(this::isListed)) {
+            return;
+        }
+        for (NodeConnectionPool session : sessions) {
+            if (isListed(session) && session.isIdle() && !session.isClosed()) {
+                session.send(newPing(), /* timeoutNanos= */ 0);
+            }
+        }
+    }
+
+    private boolean isListed(NodeConnectionPool session) {
+        return nodes.contains(session.node);
+    }
+
+    private void forgetReplacedStore() {
+        int moves = connector.guard().moves();
+        if (moves != knownMoves) {
+            knownMoves = moves;
+            discovery.addresses().forEach(route.leaders()::forgetLeader);
+            discovery.forget();
+        }
+    }
+
+    /** Leaves a discovered node when a listed address starts to work again. */
+    private void returnToListed() {
+        Optional<NodeAddress> reachable =
+                nodes.stream().filter(connector.unreachable()::isReachable).findFirst();
+        if (!wasAnyListedNodeReachable && !isListed(route.current())) {
+            reachable.ifPresent(node -> replace(route.current(), node));
+        }
+        wasAnyListedNodeReachable = reachable.isPresent();
+    }
+
     private void checkSessions() {
+        forgetReplacedStore();
+        returnToListed();
         discovery.onTick(route.current().node);
         checkQueuedAppends();
         for (NodeConnectionPool session : sessions) {

@@ -88,11 +88,23 @@ public final class UnreachableNodeTracker {
                 && known.values().stream().allMatch(LoginRejectedException.class::isInstance);
     }
 
+    /** Returns true if every address has failed, and one of them has a node that is not ready. */
+    public boolean isStoreStarting() {
+        Map<NodeAddress, IOException> known = findings.reasons();
+        return known.size() == nodes.size()
+                && known.values().stream().anyMatch(StoreGuard.NotReadyException.class::isInstance);
+    }
+
     /** Lists the unreachable nodes with their errors; empty if all are reachable. */
     @Override
     public String toString() {
         return findings.reasons().entrySet().stream()
-                .map(reason -> reason.getKey() + ": " + reason.getValue().getMessage())
+                .map(reason -> describe(reason.getKey(), reason.getValue()))
                 .collect(Collectors.joining("; "));
+    }
+
+    private static String describe(NodeAddress node, IOException reason) {
+        String prefix = reason instanceof StoreGuard.OtherStoreException ? "" : node + ": ";
+        return prefix + reason.getMessage();
     }
 }

@@ -10,12 +10,15 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
 /** A node that answers the commands of each connection in order, with replies from the test. */
 final class FakeNode implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     final NodeAddress address = NodeAddress.parse("127.0.0.1:" + listener.getLocalPort());
+
+    private final List<Socket> accepted = new CopyOnWriteArrayList<>();
 
     FakeNode() throws IOException {}
 
@@ -44,6 +47,7 @@ final class FakeNode implements AutoCloseable {
     private void serveConnection(Function<List<String>, String> replies) {
         try (Socket socket = listener.accept();
                 RespConnection connection = new RespConnection(socket, socket)) {
+            accepted.add(socket);
             serve(replies);
             while (connection.reader().read() instanceof RespValue.Array command) {
                 List<String> words = command.elements().stream().map(Object::toString).toList();
@@ -52,6 +56,17 @@ final class FakeNode implements AutoCloseable {
         } catch (IOException e) {
             // The client or the test has finished.
         }
+    }
+
+    /** Closes the open connections. */
+    void cut() throws IOException {
+        for (Socket socket : accepted) {
+            socket.close();
+        }
+    }
+
+    long openConnections() {
+        return accepted.stream().filter(socket -> !socket.isClosed()).count();
     }
 
     @Override

@@ -16,7 +16,11 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Answers each line of the standard input on a thread of its own. */
 public final class Driver {
@@ -24,15 +28,22 @@ public final class Driver {
     private static final Set<String> STREAM_READS = Set.of("read", "fold", "execute");
 
     private final PrintStream output = new PrintStream(System.out, true, UTF_8);
-    private final SierraClient client;
-    private final TypedEvents<Event> events;
+
+    /** The clients by name. The default client has the empty name. */
+    private final Map<String, Connection> connections = new ConcurrentHashMap<>();
+
+    private record Connection(SierraClient client, TypedEvents<Event> events) {
+        Connection(SierraClient client) {
+            this(
+                    client,
+                    client.store(
+                            EventTypes.of(Event.class, new JacksonCodec(JSON))
+                                    .upcast("Priced", 1, fields -> fields.put("value", "upcast"))));
+        }
+    }
 
     private Driver(SierraClient client) {
-        this.client = client;
-        this.events =
-                client.store(
-                        EventTypes.of(Event.class, new JacksonCodec(JSON))
-                                .upcast("Priced", 1, fields -> fields.put("value", "upcast")));
+        connections.put("", new Connection(client));
     }
 
     public static void main(String[] arguments) throws IOException {
@@ -60,6 +71,14 @@ public final class Driver {
     }
 
     private void perform(String operation, JsonNode request, ObjectNode result) {
+        String name = request.path("client").asText();
+        if (operation.equals("connect")) {
+            connections.put(name, new Connection(connect(request)));
+            return;
+        }
+        Connection connection = Objects.requireNonNull(connections.get(name), name);
+        SierraClient client = connection.client();
+        TypedEvents<Event> events = connection.events();
         StreamOperations streams = new StreamOperations(client, events, request, result);
         ConsumerOperations consumers = new ConsumerOperations(client, events, request, result);
         switch (operation) {
@@ -76,6 +95,13 @@ public final class Driver {
             case "reset" -> consumers.reset();
             default -> throw new IllegalArgumentException("unknown operation " + operation);
         }
+    }
+
+    private static SierraClient connect(JsonNode request) {
+        return SierraClient.builder()
+                .nodes(JSON.convertValue(request.get("addresses"), String[].class))
+                .timeout(Duration.ofMillis(request.get("timeoutMillis").asLong()))
+                .connect();
     }
 
     private static String kindOf(RuntimeException error, String operation) {
