@@ -6,23 +6,31 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.testing.RealServer;
+import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.SimpleHeaderConverter;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @IntegrationTest
 final class SierraSourceTaskTest extends AbstractTaskTest {
+    private static final StoreOptions STORE =
+            StoreOptions.defaults().withPartitioning(32, 2).withSegmentSizeBytes(1 << 20);
+
     @Test
     void record_hasTheEventsFields() throws Exception {
         byte[] binary = {0, -1, -2};
@@ -236,12 +244,13 @@ final class SierraSourceTaskTest extends AbstractTaskTest {
     }
 
     @Test
-    void lostPublishedEvent_failsTheRunningAndTheRestartedTask() throws Exception {
+    void lostPublishedEvent_failsTheRunningAndTheRestartedTask(@TempDir Path home)
+            throws Exception {
+        Path snapshot = startStoreWithSnapshot(home);
         call("EAPPEND", "a", "E");
         worker.restart();
         worker.take(1).forEach(worker::commit);
-        server.close();
-        startEmptyStore();
+        restartOn(snapshot);
         call("EAPPEND", "a", "E");
 
         assertThatThrownBy(() -> worker.take(1))
@@ -251,14 +260,14 @@ final class SierraSourceTaskTest extends AbstractTaskTest {
     }
 
     @Test
-    void outageThatLosesOnlyUnpublishedEvents_isRetried() throws Exception {
+    void outageThatLosesOnlyUnpublishedEvents_isRetried(@TempDir Path home) throws Exception {
+        Path snapshot = startStoreWithSnapshot(home);
         Object[] published = {"a", "E", "EVENT_ID", UUID.randomUUID(), "TIMESTAMP", 1};
         call("EAPPEND", published);
         call("EAPPEND", "a~", "Snapshot");
         worker.restart();
         worker.take(1).forEach(worker::commit);
-        server.close();
-        startEmptyStore();
+        restartOn(snapshot);
         call("EAPPEND", published);
         call("EAPPEND", "a", "E", "next");
 
@@ -284,6 +293,25 @@ final class SierraSourceTaskTest extends AbstractTaskTest {
         worker.restart();
 
         assertThatThrownBy(() -> worker.take(1)).hasMessageContaining("a store with 64 partitions");
+    }
+
+    /** Starts an empty store, and returns a copy of its files, like a snapshot of its volume. */
+    private Path startStoreWithSnapshot(Path home) throws IOException {
+        Path original = home.resolve("original");
+        Path snapshot = home.resolve("snapshot");
+        RealServer.with(STORE, original).close();
+        try (Stream<Path> files = Files.walk(original)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, snapshot.resolve(original.relativize(file)));
+            }
+        }
+        restartOn(original);
+        return snapshot;
+    }
+
+    private void restartOn(Path directory) throws IOException {
+        server.close();
+        server = RealServer.with(STORE, directory, settings -> settings.address = address);
     }
 
     private void startEmptyStore() throws IOException {

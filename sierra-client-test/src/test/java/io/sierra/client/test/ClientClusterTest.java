@@ -316,7 +316,7 @@ class ClientClusterTest {
     }
 
     @Test
-    void listedAddressOfAnotherCluster_isUsedOnlyIfThatClusterReplacesTheFirst() throws Exception {
+    void listedAddressOfAnotherCluster_isNeverUsed() throws Exception {
         try (RealCluster production = new RealCluster(directory.resolve("production"), 2, 2);
                 RealCluster trial = new RealCluster(directory.resolve("trial"), 2, 2)) {
             production.startAll();
@@ -351,9 +351,15 @@ class ClientClusterTest {
                             "the client retries", () -> second.connections() > before + 2);
                     assertThat(waiting).isNotDone();
 
-                    first.redirect(socketOf(trial, 0)); // as after a restore
+                    first.redirect(socketOf(trial, 0));
                     first.setDown(false);
-                    assertThat(waiting.join().lastVersion()).isZero();
+                    int replaced = first.connections();
+                    RealCluster.await(
+                            "the client retries", () -> first.connections() > replaced + 2);
+                    assertThat(waiting).isNotDone();
+
+                    first.redirect(socketOf(production, 0));
+                    assertThat(waiting.join().lastVersion()).isOne();
                 }
             }
         }

@@ -10,6 +10,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TcpProxy;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.transfer.RejectingProxy;
 import java.io.IOException;
@@ -56,6 +57,30 @@ final class RemoteBackupSourceTest {
                                         + " server to 0.11.0 or later");
             }
             assertThat(checks).hasValue(3);
+        }
+    }
+
+    @Test
+    void reconnection_toAnotherStore_failsBeforeAnyCommand() throws IOException {
+        try (RealServer own = new RealServer();
+                RealServer other = new RealServer();
+                TcpProxy proxy = TcpProxy.to(own.address());
+                ReconnectingClient link =
+                        new ReconnectingClient(
+                                new RemoteServer(
+                                        new HostAndPort("127.0.0.1", proxy.port()),
+                                        Credentials.NONE,
+                                        null),
+                                Duration.ofSeconds(30))) {
+            proxy.cut();
+            link.call(List.of("EAPPEND", "a", "E"));
+
+            proxy.redirect(other.address());
+            proxy.cut();
+            assertThatThrownBy(() -> link.call(List.of("EAPPEND", "a", "E")))
+                    .isInstanceOf(CommandFailedException.class)
+                    .hasMessageContainingAll(
+                            proxy.address() + " leads to store ", "run the command again");
         }
     }
 

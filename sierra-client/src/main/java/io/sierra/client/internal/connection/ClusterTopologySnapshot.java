@@ -24,7 +24,12 @@ record ClusterTopologySnapshot(
      */
     record Node(boolean isUp, String address, ExpectedNode identity) {}
 
-    record Partition(int leader, List<Integer> voters) {}
+    /** A partition. {@code quorum} is empty if the reporter does not know it. */
+    record Partition(int leader, List<Integer> voters, String quorum) {
+        boolean isLeaderless() {
+            return leader < 0 || !(quorum.isEmpty() || quorum.equals("present"));
+        }
+    }
 
     /** Asks a node. Returns {@link #NONE} if the user lacks the permission. */
     static ClusterTopologySnapshot of(RespConnection connection, String clusterId, boolean usesTls)
@@ -58,7 +63,8 @@ record ClusterTopologySnapshot(
                                         Stream.of(field(fields, "voters").split("\\+", -1))
                                                 .filter(voter -> !voter.isEmpty())
                                                 .map(Integer::valueOf)
-                                                .toList()));
+                                                .toList(),
+                                        field(fields, "quorum")));
                 default -> reporter = Integer.parseInt(fields);
             }
         }

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 
 /**
  * Tracks the client's appends to one partition that await a reply from one server ({@link
@@ -48,19 +49,19 @@ final class InFlightAppends {
     }
 
     /**
-     * Assigns the partition to another connection if it uses a blocked one. It moves again only for
-     * a new append, because a partition that is itself slow would otherwise block every connection.
+     * Assigns the partition to another connection if it uses a blocked one, and one of its appends
+     * needs that.
      *
      * @return the appends to resend, in order
      */
-    List<RemoteCall<?>> move(int from, int to) {
+    List<RemoteCall<?>> move(int from, int to, Predicate<RemoteCall<?>> needsMove) {
         calls.removeIf(call -> call.result.isDone());
         if (calls.isEmpty() || connection != from) {
             return List.of();
         }
         List<RemoteCall<?>> moving =
                 calls.stream().filter(call -> !leftBehind.containsKey(call.keyHash)).toList();
-        if (moving.stream().allMatch(call -> call.hasBypassed)) {
+        if (moving.stream().noneMatch(needsMove)) {
             return List.of();
         }
         connection = to;

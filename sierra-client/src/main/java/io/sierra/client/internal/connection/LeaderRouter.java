@@ -20,12 +20,15 @@ final class LeaderRouter {
     /** The leader's node index, by partition. */
     private final AtomicIntegerArray leaders;
 
+    private final LeaderlessPartitions leaderless;
+
     private final Map<NodeAddress, NodeConnectionPool> sessions = new ConcurrentHashMap<>();
 
     LeaderRouter(NodeDiscovery discovery, RetryingCommandSender dispatcher, int partitions) {
         this.discovery = discovery;
         this.dispatcher = dispatcher;
         this.leaders = new AtomicIntegerArray(partitions);
+        this.leaderless = new LeaderlessPartitions(partitions);
         for (int id = 0; id < partitions; id++) {
             leaders.set(id, UNKNOWN);
         }
@@ -49,6 +52,10 @@ final class LeaderRouter {
                 voters.isEmpty()
                         || voters.stream().map(discovery::addressOf).anyMatch(current.node::equals);
         return isReplica ? current : sessionOf(leaders.get(partition), current);
+    }
+
+    LeaderlessPartitions leaderless() {
+        return leaderless;
     }
 
     int partitions() {

@@ -8,24 +8,23 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's pool of connections to one server address: one for reads and up to four for appends.
- * Replies arrive in request order, so an append that waits for a leader election blocks its
- * connection, and appends to other partitions then use another. Behind a load balancer, the
- * connections may reach different nodes.
+ * The client's pool of connections to one server address: normally one for reads and one for
+ * appends, and {@linkplain ConnectionLanes more} while slow calls block them. Behind a load
+ * balancer, the connections may reach different nodes.
  *
  * <p>Trims that may wait for consumer groups use up to eight further connections.
  */
 final class NodeConnectionPool implements AppendQueue.Destination {
-    private static final int APPEND_CONNECTIONS = 4;
     private static final int WAITING_CONNECTIONS = 8;
-    private static final long OVERDUE_NANOS = 100_000_000;
 
     final NodeAddress node;
     private final RetryingCommandSender dispatcher;
+    private final LeaderlessPartitions leaderless;
 
     /** When the last health check started. Timer thread only. */
     private long lastHealthCheckNanos =
@@ -43,18 +42,23 @@ final class NodeConnectionPool implements AppendQueue.Destination {
     private final List<PipelinedConnection> pipelines = new CopyOnWriteArrayList<>();
 
     // Guarded by this. Callers choose a connection on their own threads, which saves a hand-over.
-    private @Nullable PipelinedConnection reads;
-    private final @Nullable PipelinedConnection[] appends =
-            new @Nullable PipelinedConnection[APPEND_CONNECTIONS];
+    private final ConnectionLanes reads;
+    private final ConnectionLanes appends;
     private final List<InFlightAppends> appendsInFlight;
 
     /** The connections for calls that may wait, least recently used first. */
     private final List<PipelinedConnection> waiting = new ArrayList<>();
 
-    NodeConnectionPool(NodeAddress node, RetryingCommandSender dispatcher, int partitions) {
+    NodeConnectionPool(NodeAddress node, RetryingCommandSender dispatcher, LeaderRouter leaders) {
         this.node = node;
         this.dispatcher = dispatcher;
-        this.appendsInFlight = Stream.generate(InFlightAppends::new).limit(partitions).toList();
+        this.leaderless = leaders.leaderless();
+        this.reads =
+                new ConnectionLanes(leaderless, i -> newConnection("sierra-client-reads-" + i));
+        this.appends =
+                new ConnectionLanes(leaderless, i -> newConnection("sierra-client-appends-" + i));
+        this.appendsInFlight =
+                Stream.generate(InFlightAppends::new).limit(leaders.partitions()).toList();
     }
 
     @Override
@@ -95,13 +99,13 @@ final class NodeConnectionPool implements AppendQueue.Destination {
             return null;
         }
         if (!call.isAppend()) {
-            return forReads();
+            return forRead(call);
         }
         InFlightAppends partition = appendsOf(call.keyHash);
         if (call.mayWait && !partition.hasKey(call.keyHash)) { // or it could overtake an append
             return forWaiting();
         }
-        return pipeline(partition.add(call, this::leastOverdue));
+        return appends.get(partition.add(call, () -> appends.choose(call)));
     }
 
     private PipelinedConnection forWaiting() {
@@ -118,11 +122,14 @@ final class NodeConnectionPool implements AppendQueue.Destination {
         return chosen;
     }
 
-    private PipelinedConnection forReads() {
-        if (reads == null) {
-            reads = newConnection("sierra-client-reads");
+    /** Raw commands and the reads of unknown partitions share one connection, in call order. */
+    private PipelinedConnection forRead(RemoteCall<?> call) {
+        if (call.scope < 0 || isSingleServer) {
+            return reads.get(0);
         }
-        return reads;
+        PipelinedConnection chosen = reads.get(reads.choose(call));
+        call.readConnection = chosen;
+        return chosen;
     }
 
     private PipelinedConnection newConnection(String name) {
@@ -132,40 +139,32 @@ final class NodeConnectionPool implements AppendQueue.Destination {
         return pipeline;
     }
 
-    private PipelinedConnection pipeline(int index) {
-        PipelinedConnection known = appends[index];
-        if (known == null) {
-            known = newConnection("sierra-client-appends-" + index);
-            appends[index] = known;
-        }
-        return known;
-    }
-
     /**
-     * Resends appends that are stuck behind a slow call on another connection. The slow call may be
+     * Resends calls that are stuck behind a slow call on another connection. The slow call may be
      * waiting for a leader election that does not affect them, and the server deduplicates appends.
      */
-    synchronized void resendBlockedAppends() {
-        long now = System.nanoTime();
-        for (int index = 0; index < appends.length && !isClosed(); index++) {
-            PipelinedConnection pipeline = appends[index];
-            RemoteCall<?> slow =
-                    pipeline != null && pipeline.silentNanos(now) > OVERDUE_NANOS
-                            ? pipeline.oldestCall()
-                            : null;
-            if (slow != null) {
-                bypass(index, slow);
+    synchronized void resendBlockedCalls() {
+        for (int index = 0; index < ConnectionLanes.COUNT && !isClosed(); index++) {
+            RemoteCall<?> append = appends.blockerOf(index);
+            if (append != null) {
+                resendAppends(index, append);
+            }
+            RemoteCall<?> read = reads.blockerOf(index);
+            if (read != null && leaderless.mayContain(read) && reads.unblocked() >= 0) {
+                resendReads(reads.get(index), read);
             }
         }
     }
 
-    private void bypass(int blocked, RemoteCall<?> slow) {
-        int other = leastOverdue();
-        PipelinedConnection known = appends[other];
-        if (other == blocked
-                || (known != null && known.oldestNanos(System.nanoTime()) >= OVERDUE_NANOS)) {
+    private void resendAppends(int blocked, RemoteCall<?> slow) {
+        int other = appends.unblocked();
+        if (other < 0 || other == blocked) {
             return;
         }
+        // Without a known cause, an append moves once, or a slow node would get many copies.
+        boolean isCauseKnown = leaderless.contains(slow);
+        Predicate<RemoteCall<?>> needsMove =
+                call -> !leaderless.contains(call) && (isCauseKnown || !call.hasBypassed);
         for (InFlightAppends partition : appendsInFlight) {
             if (partition == appendsOf(slow.keyHash)) {
                 if (!isSingleServer) {
@@ -173,10 +172,18 @@ final class NodeConnectionPool implements AppendQueue.Destination {
                 }
                 partition.leaveBehind(slow.keyHash);
             }
-            for (RemoteCall<?> call : partition.move(blocked, other)) {
+            for (RemoteCall<?> call : partition.move(blocked, other, needsMove)) {
                 call.hasBypassed = true;
                 call.mayHaveExecuted = true; // if one copy is rejected, the other may still succeed
-                pipeline(other).send(call, /* timeoutNanos= */ 0);
+                appends.get(other).send(call, /* timeoutNanos= */ 0);
+            }
+        }
+    }
+
+    private void resendReads(PipelinedConnection blocked, RemoteCall<?> slow) {
+        for (RemoteCall<?> call : blocked.unfinishedCalls()) {
+            if (call != slow && call.readConnection == blocked && !leaderless.contains(call)) {
+                forRead(call).send(call, /* timeoutNanos= */ 0);
             }
         }
     }
@@ -193,41 +200,24 @@ final class NodeConnectionPool implements AppendQueue.Destination {
     }
 
     /**
-     * Returns the unanswered reads if the oldest one is overdue, as on a node that is cut off from
-     * the cluster. Each is returned once, and stays in flight.
+     * Returns the unanswered reads of each connection whose oldest call is an overdue read, as on a
+     * node that is cut off from the cluster. Each is returned once, and stays in flight.
      */
-    synchronized List<RemoteCall<?>> takeOverdueReads() {
-        if (reads == null
-                || reads.silentNanos(System.nanoTime())
-                        <= RetryingCommandSender.HEALTH_CHECK_AFTER_NANOS) {
-            return List.of();
-        }
-        RemoteCall<?> oldest = reads.oldestCall();
-        if (oldest == null || !oldest.isRead()) {
-            return List.of();
-        }
-        // The overdue read goes last, because its partition may lack a quorum on every node.
-        return reads.takeResendable(RemoteCall::isRead).stream()
-                .sorted(Comparator.comparing(call -> call.scope == oldest.scope))
-                .toList();
+    List<RemoteCall<?>> takeOverdueReads() {
+        return pipelines.stream().flatMap(NodeConnectionPool::takeOverdueReads).toList();
     }
 
-    private int leastOverdue() {
-        long now = System.nanoTime();
-        int best = 0;
-        long bestNanos = Long.MAX_VALUE;
-        for (int i = 0; i < appends.length; i++) {
-            PipelinedConnection pipeline = appends[i];
-            long nanos = pipeline == null ? 0 : pipeline.oldestNanos(now);
-            if (nanos < OVERDUE_NANOS) {
-                return i;
-            }
-            if (nanos < bestNanos) {
-                best = i;
-                bestNanos = nanos;
-            }
+    private static Stream<RemoteCall<?>> takeOverdueReads(PipelinedConnection pipeline) {
+        RemoteCall<?> oldest = pipeline.oldestCall();
+        if (oldest == null
+                || !oldest.isRead()
+                || pipeline.silentNanos(System.nanoTime())
+                        <= RetryingCommandSender.HEALTH_CHECK_AFTER_NANOS) {
+            return Stream.empty();
         }
-        return best;
+        // The overdue read goes last, because its partition may lack a quorum on every node.
+        return pipeline.takeResendable(RemoteCall::isRead).stream()
+                .sorted(Comparator.comparing(call -> call.scope == oldest.scope));
     }
 
     /** Opens a socket connection. Called by the reader thread of a new connection. */
@@ -238,18 +228,28 @@ final class NodeConnectionPool implements AppendQueue.Destination {
     }
 
     void onReply(RemoteCall<?> call) {
+        if (call.isAppend() || !dispatcher.readsLocally()) { // a local read needs no leader
+            leaderless.set(call.scope, /* isLeaderless= */ false);
+        }
+        onAnswered(call);
+    }
+
+    void onRejected(RemoteCall<?> call, String rejection) {
+        if (!isSingleServer && RetryingCommandSender.isRetryable(rejection)) {
+            leaderless.set(call.scope, /* isLeaderless= */ true);
+        }
+        if (call.isAppend()) {
+            appendsOf(call.keyHash).onRejected(call);
+        }
+        onAnswered(call);
+        dispatcher.onRejected(call, this, rejection);
+    }
+
+    private void onAnswered(RemoteCall<?> call) {
         if (call.isAppend()) {
             appendsOf(call.keyHash).onReply();
             dispatcher.onAppendReply(call);
         }
-    }
-
-    void onRejected(RemoteCall<?> call, String rejection) {
-        if (call.isAppend()) {
-            appendsOf(call.keyHash).onRejected(call);
-        }
-        onReply(call);
-        dispatcher.onRejected(call, this, rejection);
     }
 
     void onLost(RemoteCall<?> call, IOException reason, boolean wasSent) {

@@ -40,6 +40,7 @@ final class NodeDiscovery {
     private final AtomicLong intervalNanos = new AtomicLong();
 
     private final AtomicBoolean isRefreshing = new AtomicBoolean();
+    private final AtomicBoolean hasSlowCalls = new AtomicBoolean();
 
     /** Timer thread only. */
     private long refreshedNanos = System.nanoTime() - MIN_INTERVAL_NANOS;
@@ -101,6 +102,12 @@ final class NodeDiscovery {
         refreshSoon();
     }
 
+    /** Asks which partitions have no leader, even if the client discovers no nodes. */
+    void onSlowCalls() {
+        hasSlowCalls.set(true);
+        refreshSoon();
+    }
+
     void refreshSoon() {
         intervalNanos.accumulateAndGet(MIN_INTERVAL_NANOS, Math::min);
     }
@@ -128,11 +135,15 @@ final class NodeDiscovery {
         List<NodeAddress> sources = new ArrayList<>(configured.values());
         sources.add(current);
         sources.addAll(addresses());
-        if (!connector.discovers() || sources.stream().distinct().noneMatch(this::fetchMap)) {
+        boolean needsMap = hasSlowCalls.getAndSet(false) || connector.discovers();
+        if (!needsMap || sources.stream().distinct().noneMatch(this::fetchMap)) {
             return;
         }
         ClusterTopologySnapshot known = map;
-        known.partitions().forEach((id, partition) -> dispatcher.onLeader(id, partition.leader()));
+        known.partitions().forEach(dispatcher::onPartition);
+        if (!connector.discovers()) {
+            return;
+        }
         advertised.keySet().retainAll(known.nodes().keySet());
         known.nodes()
                 .forEach((index, node) -> {

@@ -318,6 +318,18 @@ final class PipelinedConnection {
         }
     }
 
+    /** Returns true once the handshake has ended. */
+    boolean isOpen() {
+        return connection.isDone();
+    }
+
+    List<RemoteCall<?>> unfinishedCalls() {
+        return inFlight.stream()
+                .<RemoteCall<?>>map(SentCall::call)
+                .filter(call -> !call.result.isDone())
+                .toList();
+    }
+
     boolean isIdle() {
         return inFlight.isEmpty();
     }
@@ -376,11 +388,10 @@ final class PipelinedConnection {
     /** Removes a call that still waits for the handshake. Returns false if it is too late. */
     private boolean withdraw(SentCall sent) {
         synchronized (lock) {
-            if (readMode != null || !inFlight.remove(sent)) {
-                return readMode == null;
+            if (readMode == null && inFlight.remove(sent)) {
+                waitingBytes -= sent.call().command.length;
             }
-            waitingBytes -= sent.call().command.length;
-            return true;
+            return readMode == null;
         }
     }
 

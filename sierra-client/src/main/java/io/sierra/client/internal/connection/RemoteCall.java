@@ -79,6 +79,9 @@ public final class RemoteCall<T> {
     /** True once a copy was sent to bypass a blocked connection. Timer thread only. */
     boolean hasBypassed;
 
+    /** The connection that has last got this read of one partition. Any thread may set it. */
+    @Published volatile @Nullable PipelinedConnection readConnection;
+
     /** True once the call was resent because its connection was silent. Timer thread only. */
     boolean wasResent;
 

@@ -15,6 +15,8 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.reply.ErrorReplyClassifier;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,6 +61,9 @@ public final class RetryingCommandSender implements AutoCloseable {
      * a middlebox may have dropped it. By default, servers reply to an append within 10 seconds.
      */
     private static final long MAX_SILENCE_NANOS = 15_000_000_000L;
+
+    /** How long a connection may be silent before the client asks for the partitions' leaders. */
+    private static final long SLOW_NANOS = 300_000_000;
 
     /** How long a node may keep rejecting a call before the client fails over. */
     private static final long FAILOVER_AFTER_NANOS = 1_000_000_000;
@@ -160,7 +165,7 @@ public final class RetryingCommandSender implements AutoCloseable {
     }
 
     private NodeConnectionPool newSession(NodeAddress node, LeaderRouter leaders) {
-        NodeConnectionPool session = new NodeConnectionPool(node, this, leaders.partitions());
+        NodeConnectionPool session = new NodeConnectionPool(node, this, leaders);
         sessions.add(session);
         if (isClosed()) { // a concurrent close() may have missed the new session
             session.close(new IOException(CLOSED));
@@ -291,7 +296,7 @@ public final class RetryingCommandSender implements AutoCloseable {
         if (call.scope < 0 || call.attempts > 0 || call.wasResent) {
             return now.current();
         }
-        return call.isQuery && connector.readModes().isLocal()
+        return call.isQuery && readsLocally()
                 ? now.leaders().chooseReplica(call.scope, now.current())
                 : now.leaders().chooseLeader(call.scope, now.current());
     }
@@ -338,9 +343,14 @@ public final class RetryingCommandSender implements AutoCloseable {
         }
     }
 
-    /** Records a partition's leader according to the discovery. */
-    void onLeader(int partition, int leader) {
-        route.leaders().onLeader(partition, leader);
+    boolean readsLocally() {
+        return connector.readModes().isLocal();
+    }
+
+    /** Records a partition's state according to the discovery. */
+    void onPartition(int id, ClusterTopologySnapshot.Partition partition) {
+        route.leaders().onLeader(id, partition.leader());
+        route.leaders().leaderless().set(id, partition.isLeaderless());
     }
 
     /** Records the leader that the reply names, if any. One leader change suggests others. */
@@ -380,6 +390,7 @@ public final class RetryingCommandSender implements AutoCloseable {
         route.leaders().stopUsing(session);
         route.leaders().forgetLeader(session.node);
         failOver(session, discovery.addresses());
+        discovery.refreshSoon();
     }
 
     /**
@@ -511,9 +522,26 @@ public final class RetryingCommandSender implements AutoCloseable {
         });
     }
 
-    /** Routes new calls to the next node. Calls in flight may still get their replies. */
+    /**
+     * Routes new calls to the next node, preferring one that is not known to be down. Calls in
+     * flight may still get their replies.
+     */
     private void failOver(NodeConnectionPool session, List<NodeAddress> all) {
-        replace(session, all.get((all.indexOf(session.node) + 1) % all.size()));
+        if (session != route.current()) {
+            return;
+        }
+        List<NodeAddress> next = new ArrayList<>(all);
+        Collections.rotate(next, -1 - all.indexOf(session.node));
+        List<NodeAddress> down =
+                next.stream()
+                        .takeWhile(node -> !connector.unreachable().isReachable(node))
+                        .toList();
+        if (down.size() == next.size()) {
+            replace(session, next.get(0));
+        } else {
+            connector.guard().ask(down, connector::probe); // they may be back
+            replace(session, next.get(down.size()));
+        }
     }
 
     /** Replaces the current session, unless {@code session} has already been replaced. */
@@ -567,8 +595,11 @@ public final class RetryingCommandSender implements AutoCloseable {
         checkQueuedAppends();
         for (NodeConnectionPool session : sessions) {
             session.expire();
-            session.resendBlockedAppends();
+            session.resendBlockedCalls();
             long silentNanos = session.silentNanos();
+            if (silentNanos > SLOW_NANOS) {
+                discovery.onSlowCalls();
+            }
             if (silentNanos > MAX_SILENCE_NANOS) {
                 session.close(new IOException("timed out waiting for data from the server"));
             } else if (session.claimHealthCheck()) {

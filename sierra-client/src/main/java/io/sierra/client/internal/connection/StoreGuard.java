@@ -96,7 +96,7 @@ public final class StoreGuard {
             Consumer<NodeAddress> prober)
             throws IOException {
         if (clusterId != null) {
-            requireCluster(store, clusterId);
+            requireCluster(address, store, clusterId);
             return;
         }
         if (store.isEmpty()) {
@@ -109,8 +109,10 @@ public final class StoreGuard {
         admitOwn(address, store.get(), socket);
     }
 
-    private static void requireCluster(Optional<StoreIdentity> store, String expected)
+    private synchronized void requireCluster(
+            NodeAddress address, Optional<StoreIdentity> store, String expected)
             throws IOException {
+        beingAsked.remove(address);
         String actual =
                 store.orElseThrow(() -> new IOException(NotReadyException.MESSAGE)).clusterId();
         if (!actual.equals(expected)) {
@@ -267,7 +269,8 @@ public final class StoreGuard {
         }
     }
 
-    private void ask(List<NodeAddress> addresses, Consumer<NodeAddress> prober) {
+    /** Probes each address that is not being probed yet. */
+    synchronized void ask(List<NodeAddress> addresses, Consumer<NodeAddress> prober) {
         for (NodeAddress address : addresses) {
             if (beingAsked.add(address)) {
                 prober.accept(address);

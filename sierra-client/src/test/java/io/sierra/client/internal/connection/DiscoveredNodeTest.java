@@ -137,7 +137,9 @@ final class DiscoveredNodeTest {
     @Test
     void everyConnection_startsWithANewChallenge() throws IOException {
         advertised.serve(node(1, proofOf(CLUSTER_ID, 1, UP_SINCE_MILLIS)));
+        listed.serve(node(0, challenge -> "-ERR a listed address needs no proof\r\n"));
         NodeConnector connector = connectorThatExpectsNode1();
+        connector.open(listed.address).connection().close();
 
         connector.open(advertised.address).connection().close();
         connector.open(advertised.address).connection().close();
