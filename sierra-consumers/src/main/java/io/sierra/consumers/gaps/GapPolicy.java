@@ -1,6 +1,7 @@
 package io.sierra.consumers.gaps;
 
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.selection.IndexQuery;
 
 /**
  * Says which deleted events a consumer still receives, and which it may miss. A consumer sees the
@@ -64,6 +65,11 @@ public record GapPolicy(
 
     public boolean isChecked() {
         return completeness != Completeness.NONE;
+    }
+
+    /** Widens the query of a filter, so that the consumer meets the erased events that are gaps. */
+    public IndexQuery widen(IndexQuery query) {
+        return completeness == Completeness.HISTORY ? query.withErasedEvents() : query;
     }
 
     private boolean needsEarlierEvents() {

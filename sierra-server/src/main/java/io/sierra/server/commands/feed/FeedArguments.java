@@ -381,8 +381,8 @@ final class FeedArguments {
         EventFilter selected = filter.filter();
         if (isDryRun) {
             selected = FeedFilters.none(filter.prefixes());
-        } else if (gapPolicy().completeness() == GapPolicy.Completeness.HISTORY) {
-            selected = selected.withQuery(selected.query().withErasedEvents());
+        } else {
+            selected = selected.withQuery(gapPolicy().widen(selected.query()));
         }
         return FeedFilters.withoutSystemStreams(selected, filter.prefixes());
     }

@@ -24,12 +24,10 @@ record GapOptions(GapPolicy policy, OptionalLong sinceMillis, @Nullable Partitio
     static final GapOptions NONE =
             new GapOptions(GapPolicy.UNCHECKED, OptionalLong.empty(), /* key= */ null);
 
-    /** Returns the filter of a subscription, which must meet the erased events that are gaps. */
+    /** Returns the filter of a subscription. */
     EventFilter filter(SubscriptionOptions options) {
         EventFilter filter = EventFilterFactory.of(options);
-        return policy.completeness() == GapPolicy.Completeness.HISTORY
-                ? filter.withQuery(filter.query().withErasedEvents())
-                : filter;
+        return filter.withQuery(policy.widen(filter.query()));
     }
 
     /** Returns the settings of a subscription without a group. */
