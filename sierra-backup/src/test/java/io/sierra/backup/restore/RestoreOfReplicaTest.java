@@ -18,20 +18,24 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.GapMarkerFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.storage.testing.TestEventFactory;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A restore applies a tombstone from a replica's later backup unless a leader replaced it. */
+/** Restores backups of the files of a replica. */
 final class RestoreOfReplicaTest {
     private static final String STREAM = "user-1";
 
@@ -56,9 +60,39 @@ final class RestoreOfReplicaTest {
     }
 
     private BackupManifest backUp() throws IOException {
+        return backUp(Instant.EPOCH);
+    }
+
+    private BackupManifest backUp(Instant now) throws IOException {
         StoreFiles files = StoreFiles.of(disk, StoreMetadata.read(disk));
         try (BackupTarget open = BackupTarget.openOrCreate(target, files.metadata().storeId())) {
-            return Backup.create(files, open, BackupListener.NONE, () -> Instant.EPOCH).manifest();
+            return Backup.create(files, open, BackupListener.NONE, () -> now).manifest();
+        }
+    }
+
+    @Test
+    void restoredLoss_isDatedNoEarlierThanItsArrival() throws IOException {
+        long arrivalMillis;
+        try (EventStore store = TestStores.openReplica(disk, DeletionFixture.OPTIONS)) {
+            BucketStore replica = store.engine().bucket(0);
+            LostEntries run = new LostEntries(0, 1, 2, 0, 0, 2, 0, 7, List.of());
+            assertThat(replica.replicatedLogs().append(EncodedEntry.ofLostRange(run))).isTrue();
+            stage(replica, KEY, TestEventFactory.event(STREAM, "next"), 2);
+            commit(replica);
+            arrivalMillis = GapMarkerFile.readMillis(disk, 0) + Duration.ofHours(1).toMillis();
+            GapMarkerFile.write(disk, 0, arrivalMillis);
+        }
+        BackupManifest manifest = backUp(Instant.ofEpochMilli(arrivalMillis + 1));
+
+        MemoryDevice restored = new MemoryDevice();
+        try (BackupTarget source = BackupTarget.openOrCreate(target, manifest.storeId())) {
+            assertThat(DirectRestore.restore(source, manifest, restored, BackupListener.NONE))
+                    .isEmpty();
+        }
+
+        try (EventStore store = TestStores.openReplica(restored, DeletionFixture.OPTIONS)) {
+            assertThat(store.engine().reader().findLoss(0, 0, 2).lostMillis())
+                    .isBetween(arrivalMillis, arrivalMillis + 1);
         }
     }
 

@@ -15,6 +15,7 @@ import io.sierra.backup.restore.RestoreSettings;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.GapMarkerFile;
 import io.sierra.storage.resources.BulkWritePolicy;
 import java.io.IOException;
 import java.time.Instant;
@@ -95,6 +96,15 @@ final class CloneFallbackTest {
                     RepairExecutor.execute(
                             files, plan, now, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
+        donor.restartOn(disk);
+
+        assertFallsBack("accepted loss");
+    }
+
+    @Test
+    void donorWithAReplicatedLoss_whoseTimeACloneWouldLack() throws IOException {
+        MemoryDevice disk = donor.disk.copy();
+        GapMarkerFile.write(disk, 0, /* nowMillis= */ 1);
         donor.restartOn(disk);
 
         assertFallsBack("accepted loss");

@@ -3,6 +3,8 @@ package io.sierra.storage.read;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.meta.GapMarkerFile;
+import io.sierra.storage.meta.RestoreOrigin;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
@@ -40,7 +42,8 @@ final class LostEventSearch {
 
     /**
      * A repair records its time in the segment's header, and replication in a file. A header that a
-     * later repair has rebuilt has only the time of that repair, as its creation time.
+     * later repair has rebuilt has only the time of that repair, as its creation time. A backup
+     * lacks the file, but its recovery point follows all of its losses.
      */
     private static long timeOfLoss(FrameReader marker, Device device) throws IOException {
         try (DeviceFile file = device.openForReading(marker.segment().dataFile())) {
@@ -49,7 +52,12 @@ final class LostEventSearch {
                     Math.max(
                             TimeUnit.NANOSECONDS.toMillis(header.lossAcceptedNanos()),
                             GapMarkerFile.readMillis(device, marker.partitionId()));
-            return recorded > 0 ? recorded : TimeUnit.NANOSECONDS.toMillis(header.createdAtNanos());
+            long millis =
+                    recorded > 0
+                            ? recorded
+                            : TimeUnit.NANOSECONDS.toMillis(header.createdAtNanos());
+            RestoreOrigin origin = new RestoreStateFile(device).state().origin();
+            return origin == null ? millis : Math.max(millis, origin.recoveryPointMillis());
         }
     }
 
