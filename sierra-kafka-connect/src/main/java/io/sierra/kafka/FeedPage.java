@@ -47,7 +47,7 @@ public record FeedPage(
         return !Arrays.equals(next, token.next());
     }
 
-    private static List<RespValue> elementsOf(RespValue value) throws IOException {
+    static List<RespValue> elementsOf(RespValue value) throws IOException {
         if (value instanceof RespValue.Array array) {
             return array.elements();
         }

@@ -21,6 +21,7 @@ final class RecordReader {
     private final WarningSink warnings;
     private final FeedRequestSender requests;
     private final PermissionCheck permissions;
+    private final StoredStart start;
     private final GapHandler gaps;
     private final TildeTrimCheck tildeTrims;
     private final RecordMapper mapper;
@@ -40,6 +41,7 @@ final class RecordReader {
         this.warnings = warnings;
         this.requests = new FeedRequestSender(client, config);
         this.permissions = new PermissionCheck(requests, config);
+        this.start = new StoredStart(client, config, warnings);
         this.gaps = new GapHandler(config, warnings);
         this.tildeTrims = new TildeTrimCheck(config, gaps);
         this.mapper = new RecordMapper(config);
@@ -50,7 +52,7 @@ final class RecordReader {
         try {
             if (offsets == null) {
                 permissions.run();
-                offsets = SourceOffsets.load(storedOffsets, requests.latest().get(), filter);
+                offsets = SourceOffsets.load(storedOffsets, requests.latest().get(), filter, start);
             }
             FeedPage page = readPage(offsets);
             // A permission can be revoked at any time, so a skipped event may be unreadable.

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
@@ -46,8 +47,11 @@ final class SourceOffsets {
      * Reads the offsets that Connect has stored, and checks them against the store and the filter.
      *
      * @param latest the result of {@link FeedRequestSender#latest}
+     * @param start has the connector's start while there is no offset
      */
-    static SourceOffsets load(OffsetStorageReader reader, FeedPage latest, SourceFilter filter) {
+    static SourceOffsets load(
+            OffsetStorageReader reader, FeedPage latest, SourceFilter filter, StoredStart start)
+            throws InterruptedException, ExecutionException {
         int count = latest.token().partitionCount();
         List<StoredOffset> stored = readAll(reader, count);
         FeedToken published = FeedToken.atStart(latest.token().filterHash(), count);
@@ -56,7 +60,8 @@ final class SourceOffsets {
             published.next()[offset.partition()] = offset.next();
             published.hashes()[offset.partition()] = offset.hash();
         }
-        long startMillis = stored.isEmpty() ? latest.startMillis() : startOf(stored);
+        long startMillis =
+                stored.isEmpty() ? start.loadOrStore(latest.startMillis()) : startOf(stored);
         SourceOffsets offsets = new SourceOffsets(admit(filter, stored), startMillis, published);
         for (StoredOffset offset : stored) {
             SourceFilter recorded = offset.filter();

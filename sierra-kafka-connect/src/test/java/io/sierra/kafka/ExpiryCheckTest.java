@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.testing.SystemTest;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,9 +28,17 @@ final class ExpiryCheckTest extends AbstractTaskTest {
         assertThat(publish(1)).containsExactly("cart-b{1}");
 
         appendAndDelete("cart-c{1}");
-        worker.offsets.clear();
+        resetOffsets();
         assertThat(publish(1)).containsExactly("cart-b{1}");
         assertThat(warnings()).isEmpty();
+    }
+
+    private void resetOffsets() {
+        worker.close();
+        Map<Map<String, ?>, Map<String, ?>> removed = new HashMap<>();
+        worker.offsets.keySet().forEach(partition -> removed.put(partition, null));
+        assertThat(new SierraSourceConnector().alterOffsets(worker.settings, removed)).isTrue();
+        worker.offsets.clear();
     }
 
     @Test
@@ -38,6 +48,33 @@ final class ExpiryCheckTest extends AbstractTaskTest {
         appendAndDelete("cart-{2}");
 
         assertThat(publish(1)).containsExactly("cart-{2}");
+    }
+
+    @Test
+    void restartBeforeTheFirstOffset_keepsTheStart() throws Exception {
+        grant("+@read", "%R~*", "+eappend", "~$processor-kafka-connect-*");
+        appendAndExpire("old-{1}", "old-");
+        call("EAPPEND", "first-{1}", "E");
+        worker.restart();
+        worker.take(1);
+        worker.close();
+        appendAndDelete("cart-{1}");
+        call("EAPPEND", "last-{1}", "E");
+
+        assertThat(publish(2)).containsExactly("first-{1}", "cart-{1}", "last-{1}");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void userWhoCannotStoreTheStart_countsEveryTrimAsLater() throws Exception {
+        grant("+@read", "%R~*");
+        appendAndExpire("old-{1}", "old-");
+        call("EAPPEND", "last-{1}", "E");
+
+        acceptGap("prefix 'old-'");
+
+        assertThat(publish(1)).containsExactly("last-{1}");
+        assertThat(warnings()).first().asString().contains("+eappend ~$processor-kafka-connect-*");
     }
 
     @Test
