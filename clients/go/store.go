@@ -2,6 +2,7 @@ package sierradb
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
@@ -177,6 +178,10 @@ func (s *Store) Erase(ctx context.Context, stream string) (int64, error) {
 	reply, err := s.write(ctx, routeToStreams(stream), command{"EERASE", stream, "-", "+", "EVENT_ID", newUUID()})
 	if err != nil {
 		return 0, err
+	}
+	if unchecked := optionalField(reply, "unchecked_events"); unchecked != nil {
+		slog.WarnContext(ctx, "sierradb: receipts may remain after the erasure: search for the stream id, and erase them",
+			"stream", stream, "unchecked_events", unchecked)
 	}
 	var d decoder
 	count := d.integer(d.field(reply, "events"))

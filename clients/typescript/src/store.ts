@@ -232,6 +232,14 @@ export class Store<E extends NewEvent = NewEvent> {
     const id = toStreamId(stream);
     const command = ["EERASE", id, "-", "+", "EVENT_ID", newEventId()];
     const reply = await this.withCall(options, (call) => call.write(command, { stream: id }));
+    const unchecked = Number(field(reply, "unchecked_events"));
+    if (unchecked > 0) {
+      console.warn(
+        "sierradb: the receipts of %d events of %j may remain after the erasure: search for the stream id, and erase them",
+        unchecked,
+        id,
+      );
+    }
     return Number(field(reply, "events"));
   }
 

@@ -241,6 +241,15 @@ test("a blocked poll delays no request, and close ends both", async (t) => {
   await until(() => node.sockets.size === 0);
 });
 
+test("erase warns of receipts that may remain", async (t) => {
+  const EERASE = inTurn(["events", 3], ["events", 3, "unchecked_events", 2]);
+  const { store, warnings } = await setUp(t, { EERASE });
+  assert.equal(await store.erase("a"), 3);
+  assert.equal(warnings.callCount(), 0);
+  assert.equal(await store.erase("a"), 3);
+  assert.deepEqual(warnings.calls[0].arguments.slice(1), [2, "a"]);
+});
+
 test("connect refuses unusable settings", async (t) => {
   const { url } = await FakeNode.start(t);
   for (const urls of [[], "", `${url},${url}`, url.replace("redis", "http")]) {

@@ -1,5 +1,6 @@
 """Appends, deadlines and erasures. Each write has an event id, which makes its retries idempotent."""
 
+import logging
 import os
 import time
 from collections.abc import Mapping, Sequence
@@ -14,6 +15,8 @@ from .._metadata import NO_METADATA, Metadata
 from .._protocol import EMPTY, EXEC, MULTI, Argument, Command, as_map, to_millis
 from .._routing.call import Call
 from .reads import current_versions
+
+log = logging.getLogger("sierradb")
 
 # The server disconnects after an oversized command, whereas it rejects an oversized transaction with an error.
 _MAX_EVENTS_PER_COMMAND = 100
@@ -154,4 +157,11 @@ async def erase(call: Call, stream: str) -> int:
     (reply,) = await call.send(
         [(b"EERASE", stream, b"-", b"+", b"EVENT_ID", new_id())], streams=[stream], is_write=True
     )
-    return int(as_map(reply)[b"events"])
+    fields = as_map(reply)
+    if unchecked := fields.get(b"unchecked_events"):
+        log.warning(
+            "the receipts of %d events of %r may remain after the erasure: search for the stream id, and erase them",
+            unchecked,
+            stream,
+        )
+    return int(fields[b"events"])

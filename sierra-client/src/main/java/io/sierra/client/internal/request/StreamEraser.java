@@ -9,12 +9,15 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
 /** Erases the payloads and metadata of a stream's events with the {@code EERASE} command. */
 public record StreamEraser(RetryingCommandSender dispatcher, PartitionKey key, CommandId command) {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
     /** Separates tombstone ids from the ids of events appended with the same command id. */
     private static final String TOMBSTONE_ID_PREFIX = "$erased ";
 
@@ -35,6 +38,14 @@ public record StreamEraser(RetryingCommandSender dispatcher, PartitionKey key, C
     /** Reads the reply to {@code EERASE} or {@code ETRIM}. */
     public static Erased read(String stream, RespReader in) throws IOException {
         RespValue.Dictionary reply = in.read().asDictionary();
+        if (reply.entries().get("unchecked_events") instanceof RespValue.Int unchecked) {
+            LOG.log(
+                    Level.WARNING,
+                    "the receipts of {0} events of {1} may remain after the erasure: search for the"
+                            + " stream id, and erase them",
+                    Long.toString(unchecked.value()),
+                    stream);
+        }
         long events = reply.number("events");
         return events == 0
                 ? new Erased(stream, 0, -1, -1)
