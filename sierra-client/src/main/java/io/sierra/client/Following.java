@@ -62,7 +62,10 @@ public final class Following<E> {
         return copy;
     }
 
-    /** Selects one stream, starting at {@code fromVersion} (inclusive). */
+    /**
+     * Selects the events of one stream from {@code fromVersion} (inclusive) on. To resume, keep the
+     * version and pass a checkpoint to {@link #from}, because a version cannot reveal a restore.
+     */
     public Following<E> stream(String stream, long fromVersion) {
         return with(copy -> {
             copy.scope = new SubscriptionFilter(stream, fromVersion, StreamPrefixes.ALL, Set.of());
@@ -146,10 +149,11 @@ public final class Following<E> {
      * DivergedException} if the store no longer has the events that it has passed.
      */
     public Subscription start(Consumer<Recorded<E>> handler) {
-        if (scope.stream() != null && !start.equals(Positions.START)) {
+        boolean hasVersion = AnchoredPositions.streamOf(start.next()).position() > 0;
+        if (scope.stream() != null && !hasVersion && !start.equals(Positions.START)) {
             throw new IllegalArgumentException(
-                    "a stream subscription cannot start from partition positions: resume it at the"
-                            + " version of the last event plus 1");
+                    "a stream subscription cannot start from partition positions: pass a checkpoint"
+                            + " that toCheckpoint() returned for a subscription to this stream");
         }
         GapPolicy gaps = new GapPolicy(GapPolicy.Needs.EVENTS, allowedUntil);
         if (scope.stream() != null && gaps.allowsSome()) {

@@ -12,6 +12,7 @@ import io.sierra.client.Decider;
 import io.sierra.client.DivergedException;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
+import io.sierra.client.Following;
 import io.sierra.client.Jackson3Codec;
 import io.sierra.client.Positions;
 import io.sierra.client.Processor;
@@ -164,6 +165,32 @@ class DivergenceTest {
         assertDiverges(all, "but the partition ends at 2: the store was restored");
         assertDiverges(one, "but the stream ends at 2");
         assertThat(client.divergence()).as("after both are closed").isEmpty();
+    }
+
+    @Test
+    void streamSubscriptionWithoutAnEvent_stops_ifTheEventBeforeItsStartWasReplaced()
+            throws Exception {
+        Appended backup = place(2);
+        place(3);
+        CountDownLatch caughtUp = new CountDownLatch(1);
+        Subscription idle =
+                orders.follow().stream(STREAM, 5)
+                        .onCaughtUp(_ -> caughtUp.countDown())
+                        .start(_ -> {});
+        assertThat(caughtUp.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+
+        restore(backup, 10);
+
+        assertDiverges(idle, "has read event 4 of stream");
+    }
+
+    @Test
+    void streamSubscription_rejectsPositionsWithoutAVersion() {
+        Following<OrderFixture.Event> following = orders.follow().stream(STREAM, 0);
+
+        assertThatThrownBy(() -> following.from(Positions.parse("0=17:16:9f6b507b")).start(_ -> {}))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("toCheckpoint()");
     }
 
     @Test

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.sierra.client.Appended;
+import io.sierra.client.CommandId;
 import io.sierra.client.DivergedException;
 import io.sierra.client.EventTypes;
+import io.sierra.client.Following;
 import io.sierra.client.Positions;
 import io.sierra.client.Processor;
 import io.sierra.client.ProcessorMetrics;
@@ -98,6 +100,36 @@ class RestoredStoreTest {
                 events.follow().stream(STREAM, 2).start(this::handle),
                 "stream_end=1 start=2",
                 "from the start");
+    }
+
+    @Test
+    void streamCheckpoint_divergesOnlyAfterADiscardedEvent_althoughTheStreamHasGrown()
+            throws Exception {
+        Positions kept = checkpointAfter(append("Kept"));
+        backUp();
+        Positions discarded = checkpointAfter(append("Discarded"));
+        restore();
+        append("First");
+        Appended last = append("Second");
+        Following<RawEvent> stream = events.follow().stream(STREAM, 0);
+
+        assertDiverges(stream.from(discarded).start(this::handle), "has read event 1 of stream");
+        var _ = client.erase(STREAM, 0, 0, CommandId.of("erasure"));
+        stopAfter(stream.from(kept).start(this::handle), last);
+        var _ = client.trim(STREAM, 2);
+        stopAfter(stream.from(kept).start(this::handle), last);
+        var _ = client.trim(STREAM, 1);
+        assertDiverges(stream.from(discarded).start(this::handle), "restored_end=1 start=2");
+        assertThatThrownBy(stream.from(kept).start(this::handle)::join)
+                .hasMessageContaining("Start at version 2");
+        stopAfter(events.follow().stream(STREAM, 2).from(kept).start(this::handle), last);
+        assertThat(handled).containsExactly("First", "Second", "First", "Second", "Second");
+    }
+
+    private Positions checkpointAfter(Appended appended) {
+        Subscription follower = events.follow().stream(STREAM, 0).start(_ -> {});
+        stopAfter(follower, appended);
+        return Positions.parse(follower.positions().toCheckpoint());
     }
 
     @Test

@@ -54,7 +54,7 @@ final class BackupCommandsTest {
         assertThat(run("backup", "--list", "target").out()).contains(", DAMAGED");
         CommandLineResult restored = run("restore", "target", "--dir", "drill");
         assertThat(restored.exitCode()).isEqualTo(1);
-        assertThat(restored.out()).contains("DIVERGED", "until their stream has grown again");
+        assertThat(restored.out()).contains("DIVERGED", "stores only a version");
         assertThat(restored.err()).contains("corrupt: " + filled.segment(0, last));
     }
 

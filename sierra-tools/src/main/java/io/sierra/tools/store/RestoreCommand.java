@@ -67,8 +67,8 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
             Consumers that have read events newer than this backup need your attention:
               EFEED, EPREAD and EPSUB consumers stop with DIVERGED, and Java processors with
               DivergedException. Rebuild their read models.
-              EREAD and ESUB consumers get DIVERGED only until their stream has grown again.
-              Reset their checkpoints and rebuild their read models before you start the writers.\
+              An EREAD or ESUB consumer that stores only a version can skip new events.
+              Reset its checkpoint and rebuild its read model before you start it.\
             """;
 
     private static final String KEPT_SEQUENCES_ADVICE =

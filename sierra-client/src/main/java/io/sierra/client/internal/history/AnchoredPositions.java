@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable, sorted map from partition to consumer position that also carries the event hash
  * with which each position detects a restored store. It lets the record {@code Positions} hold
- * these hashes, and the consumer's start, without another component.
+ * these hashes, the consumer's start and its checkpoint in a single stream without other
+ * components.
  */
 public final class AnchoredPositions extends AbstractMap<Integer, Long> {
     /** The start of a consumer that has yet to ask the server for the time. */
@@ -19,13 +20,22 @@ public final class AnchoredPositions extends AbstractMap<Integer, Long> {
     private final Map<Integer, AnchoredCheckpoint> checkpoints;
     private final Map<Integer, Long> positions;
     private final long startMillis;
+    private final AnchoredCheckpoint stream;
 
     public AnchoredPositions(Map<Integer, AnchoredCheckpoint> checkpoints) {
         this(checkpoints, impliedStartOf(checkpoints));
     }
 
     public AnchoredPositions(Map<Integer, AnchoredCheckpoint> checkpoints, long startMillis) {
+        this(checkpoints, startMillis, AnchoredCheckpoint.START);
+    }
+
+    public AnchoredPositions(
+            Map<Integer, AnchoredCheckpoint> checkpoints,
+            long startMillis,
+            AnchoredCheckpoint stream) {
         this.startMillis = startMillis;
+        this.stream = stream;
         Map<Integer, Long> sorted = new TreeMap<>();
         checkpoints.forEach((partition, at) -> sorted.put(partition, at.position()));
         this.checkpoints = Collections.unmodifiableMap(new TreeMap<>(checkpoints));
@@ -42,6 +52,13 @@ public final class AnchoredPositions extends AbstractMap<Integer, Long> {
         return positions instanceof AnchoredPositions anchored
                 ? anchored.startMillis
                 : impliedStartOf(positions);
+    }
+
+    /** Returns the checkpoint by version, which only a subscription to one stream advances. */
+    public static AnchoredCheckpoint streamOf(Map<Integer, Long> positions) {
+        return positions instanceof AnchoredPositions anchored
+                ? anchored.stream
+                : AnchoredCheckpoint.START;
     }
 
     /** Returns the checkpoints of any map of positions, sorted by partition. */

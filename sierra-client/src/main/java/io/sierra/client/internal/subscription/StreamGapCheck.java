@@ -16,9 +16,6 @@ final class StreamGapCheck {
     private final EventLookup lookup;
     private final String stream;
 
-    /** The events before this version were deleted before the subscription's start. */
-    private long firstNeeded;
-
     /** The latest batch in which the stream had all its remaining events. */
     private long completeBatch = -1;
 
@@ -28,12 +25,12 @@ final class StreamGapCheck {
         this.stream = stream;
     }
 
-    /** Accepts the earlier deletions of the whole stream, as a read from its beginning does. */
-    void startAtGeneration() throws IOException {
+    /** Returns the first version after the last deletion of the whole stream. */
+    long startOfGeneration() throws IOException {
         try {
-            firstNeeded = generation().startVersion();
+            return generation().startVersion();
         } catch (RefusedException e) {
-            // The permission is needed only at a gap.
+            return 0; // the permission is needed only at a gap
         }
     }
 
@@ -47,12 +44,11 @@ final class StreamGapCheck {
         if (batch == completeBatch) {
             return;
         }
-        long first = Math.max(version, firstNeeded);
         long firstRetained = generation().firstRetained();
-        if (firstRetained > first) {
+        if (firstRetained > version) {
             throw new ExpiredEventsException(
                     "%s cannot handle events %d to %d, because they have expired. Start at version %d, or accept all gaps with allowExpired()"
-                            .formatted(consumer, first, firstRetained - 1, firstRetained));
+                            .formatted(consumer, version, firstRetained - 1, firstRetained));
         }
         completeBatch = batch;
     }

@@ -45,14 +45,20 @@ final class SubscriptionCursor {
     /** The checkpoints by partition; absent for partitions that start at 0. */
     private final Map<Integer, AnchoredCheckpoint> partitions = new ConcurrentHashMap<>();
 
-    /** The checkpoint by version, if the subscription is to a single stream. */
+    /**
+     * The checkpoint by version, if the subscription is to a single stream. It covers only versions
+     * that have existed, whereas the subscription may start at a future version.
+     */
     @Published private volatile AnchoredCheckpoint stream;
 
     SubscriptionCursor(SubscriptionFilter scope, Positions start, Consumer<StoredEvent> handler) {
         this.scope = scope;
         this.handler = handler;
         this.startMillis = AnchoredPositions.startOf(start.next());
-        this.stream = AnchoredCheckpoint.at(scope.fromVersion());
+        this.stream =
+                scope.stream() == null
+                        ? AnchoredCheckpoint.START
+                        : AnchoredPositions.streamOf(start.next());
         partitions.putAll(AnchoredPositions.checkpointsOf(start.next()));
         partitions.values().removeIf(checkpoint -> checkpoint.position() <= 0);
     }
@@ -70,22 +76,41 @@ final class SubscriptionCursor {
     }
 
     AnchoredCheckpoint at(ScanTarget log) {
-        return log.isStream() ? stream : at(log.partition());
+        return log.isStream() ? stream.withPosition(nextVersion()) : at(log.partition());
+    }
+
+    /** Leaves a negative start for the server to reject. */
+    private long nextVersion() {
+        long first = scope.fromVersion();
+        return first < 0 ? first : Math.max(first, stream.position());
+    }
+
+    /** Fixes the start. A read from the beginning of a stream accepts its earlier deletions. */
+    void start(long serverMillis) throws IOException {
+        if (streamCheck != null && nextVersion() == 0) {
+            stream = AnchoredCheckpoint.at(streamCheck.startOfGeneration());
+        }
+        startMillis = serverMillis;
+    }
+
+    /** Returns true if a single stream starts after versions that the checkpoint does not cover. */
+    boolean startsAhead() {
+        return stream.position() < scope.fromVersion();
     }
 
     /** Returns true if the append is delivered or skipped. A stream's gaps have no sequences. */
     boolean isPast(Appended appended) {
         return at(appended.partition()).position() > appended.lastSequence()
                 || (appended.stream().equals(scope.stream())
-                        && stream.position() > appended.lastVersion());
+                        && nextVersion() > appended.lastVersion());
     }
 
     Positions positions() {
         long start = hasCaughtUp ? 0 : startMillis; // read before the checkpoints
-        return new Positions(new AnchoredPositions(Map.copyOf(partitions), start));
+        return new Positions(new AnchoredPositions(Map.copyOf(partitions), start, stream));
     }
 
-    /** Returns the checkpoints that have passed events. A stream may start at a future version. */
+    /** Returns the checkpoints that have passed events. */
     Map<ScanTarget, AnchoredCheckpoint> passed() {
         Map<ScanTarget, AnchoredCheckpoint> passed = new LinkedHashMap<>();
         if (scope.stream() == null) {
@@ -94,7 +119,7 @@ final class SubscriptionCursor {
                     passed.put(logOf(partition), at(partition));
                 }
             }
-        } else if (stream.position() > scope.fromVersion()) {
+        } else if (stream.position() > 0) {
             passed.put(logOf(0), stream);
         }
         return passed;
@@ -112,18 +137,20 @@ final class SubscriptionCursor {
     /** Passes filtered events or adopts a later anchor. Never moves back. */
     void skipTo(ScanTarget log, AnchoredCheckpoint checkpoint) throws IOException {
         checkStream(checkpoint.position());
-        AnchoredCheckpoint later = at(log).max(checkpoint);
         if (log.isStream()) {
-            stream = later;
+            stream = stream.max(checkpoint);
             waits.onMoved();
-        } else if (!later.equals(at(log))) {
+            return;
+        }
+        AnchoredCheckpoint later = at(log).max(checkpoint);
+        if (!later.equals(at(log))) {
             advance(log.partition(), later);
         }
     }
 
-    private void checkStream(long nextVersion) throws IOException {
-        if (streamCheck != null && stream.position() < nextVersion) {
-            streamCheck.beforeSkip(stream.position(), batch);
+    private void checkStream(long version) throws IOException {
+        if (streamCheck != null && nextVersion() < version) {
+            streamCheck.beforeSkip(nextVersion(), batch);
         }
     }
 

@@ -307,10 +307,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
     /** Fixes the start at the first connection. */
     private void start(long serverMillis) throws IOException {
         if (cursor.startMillis == AnchoredPositions.NOT_STARTED) {
-            if (cursor.streamCheck != null && cursor.scope.fromVersion() == 0) {
-                cursor.streamCheck.startAtGeneration();
-            }
-            cursor.startMillis = serverMillis;
+            cursor.start(serverMillis);
             started.countDown();
         }
     }
@@ -325,6 +322,9 @@ public final class SubscriptionRunner extends SubscriptionTask {
         }
         SubscriptionConnection link =
                 new SubscriptionConnection(server, partitions, cursor, names, history, gaps);
+        if (cursor.scope.stream() != null) {
+            new StreamResumeCheck(link).run();
+        }
         if (feedName == null) {
             readPushes(link, socket);
         } else {
