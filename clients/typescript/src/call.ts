@@ -1,8 +1,10 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import {
   DiskFullError,
+  DisplacedError,
   isOutcomeUnknown,
   isTransient,
+  NotReadyError,
   RetryTimeoutError,
   SierraError,
   WrongVersionError,
@@ -65,6 +67,16 @@ export class Call {
     for (const interrupt of this.interrupts) interrupt(new Interrupted());
   }
 
+  /** Waits until a node answers. It need not be ready: applications start with their cluster. */
+  async connect(): Promise<void> {
+    const isFinal = (error: SierraError) => error instanceof NotReadyError;
+    try {
+      await this.request(() => Promise.resolve(), undefined, isFinal);
+    } catch (error) {
+      if (!(error instanceof NotReadyError)) throw error;
+    }
+  }
+
   /** Sends commands that store no events. */
   read(commands: readonly Command[], destination?: Destination): Promise<Reply[]> {
     return this.request((connection) => connection.send(commands, this), destination);
@@ -74,6 +86,7 @@ export class Call {
   async request<T>(
     exchange: (connection: Link) => Promise<T>,
     destination?: Destination,
+    isFinal?: (error: SierraError) => boolean,
   ): Promise<T> {
     let failure: SierraError | undefined;
     await CALLER_HAS_YIELDED;
@@ -94,6 +107,7 @@ export class Call {
           break;
         }
         if (!isTransient(error) && !(error instanceof DiskFullError)) throw error;
+        if (isFinal?.(error)) throw error;
         await this.recover(route, connection, error, failure);
         failure = error;
       } finally {
@@ -216,15 +230,19 @@ export class Call {
     throw new RetryTimeoutError(mayBeStored, failure ?? this.ending?.reason);
   }
 
-  private recover(
+  private async recover(
     route: Route,
     failed: Link,
     error: SierraError,
     previous?: SierraError,
   ): Promise<void> {
-    if (!previous) console.warn("sierradb: retrying after", error.message);
-    route.onFailure(failed);
-    return this.backOff();
+    const nextNode = route.onFailure(failed, error);
+    if (error instanceof DisplacedError) return;
+    if (!previous || previous instanceof DisplacedError) {
+      console.warn("sierradb: retrying after", error.message);
+    }
+    await this.backOff();
+    if (nextNode) await this.unlessEnded(nextNode);
   }
 
   /** Waits for a random, growing time, or until the call ends. */

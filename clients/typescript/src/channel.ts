@@ -1,10 +1,17 @@
 import type { RedisClientType } from "redis";
 import { Connection } from "./connection.js";
 import { type Endpoint, Endpoints } from "./endpoints.js";
+import { StoreGuard } from "./identity/guard.js";
 import type { Destination } from "./partition-key.js";
 import { Router } from "./routing/router.js";
 import { Shortcut } from "./shortcut.js";
-import { directRoute, type Link, type Route, type Transport } from "./transport.js";
+import {
+  directRoute,
+  type Link,
+  placeholderUntil,
+  type Route,
+  type Transport,
+} from "./transport.js";
 import type { Queues } from "./turns.js";
 
 /** A client from `createClient` of node-redis, with any version, options and modules. */
@@ -31,14 +38,17 @@ export class Channel implements Transport {
   private readonly direct = directRoute(this);
   /** Absent if the channel is for polls, which stay on the current node. */
   private readonly router?: Router;
+  private readonly endpoints: Endpoints;
   private current?: Connection;
+  private search?: Promise<void>;
 
   /** `blockMs` is how long the server may hold back a reply on purpose. */
   constructor(
-    readonly endpoints: Endpoints,
+    private readonly guard: StoreGuard,
     private readonly blockMs = 0,
   ) {
-    if (blockMs === 0) this.router = new Router(endpoints, this.direct);
+    this.endpoints = guard.endpoints;
+    if (blockMs === 0) this.router = new Router(guard, this);
   }
 
   /** Returns the channel that all stores of a client share, since such stores need no closing. */
@@ -50,7 +60,7 @@ export class Channel implements Transport {
       throw new TypeError("expected a client from createClient; for URLs, use Store.connect");
     }
     const client = redis as RedisClientType;
-    const channel = new Channel(Endpoints.fromClient(client.options, discovers));
+    const channel = new Channel(new StoreGuard(Endpoints.fromClient(client.options, discovers)));
     // Applications rely on this listener: without one, a lost connection ends the process.
     client.on("error", () => {});
     client.on("end", () => channel.drain());
@@ -58,18 +68,21 @@ export class Channel implements Transport {
     return channel;
   }
 
-  requireServer(): Endpoints {
-    return this.endpoints;
+  requireServer(): StoreGuard {
+    return this.guard;
   }
 
   /** Returns the connection, which may still be opening. */
-  connection(): Connection {
-    if (this.current && this.endpoints.isOutdated(this.current.endpoint)) this.drainCurrent();
+  connection(): Link {
+    const starting = this.guard.start();
+    if (starting) return placeholderUntil(starting);
+    this.guard.onUse();
     if (!this.current?.takesRequests) this.current = this.connect(this.endpoints.current);
     return this.current;
   }
 
   route(destination?: Destination): Route {
+    this.guard.onUse();
     return destination && this.router ? this.router.route(destination) : this.direct;
   }
 
@@ -82,28 +95,47 @@ export class Channel implements Transport {
     if (this.endpoints.current !== endpoint) this.drainCurrent();
   }
 
+  /** Like `failOver`, but the other requests stay on the current node until the next has answered. */
+  async failOverToWorkingNode(failed: Link): Promise<void> {
+    if (failed !== this.current) return;
+    await (this.search ??= this.findWorkingNode(failed).finally(() => (this.search = undefined)));
+  }
+
   /** Gives up the connections, and lets their requests complete. */
   drain(): void {
     this.drainCurrent();
     this.router?.drain();
+    if (this.router) this.guard.stop();
   }
 
   disconnect(): void {
     this.current?.abandon();
+    this.current = undefined;
     this.router?.close();
+    if (this.router) this.guard.stop();
   }
 
   private connect(endpoint: Endpoint): Connection {
-    const connection = new Connection(endpoint, { blockMs: this.blockMs }, (fault) => {
+    const purpose = { gate: this.guard, blockMs: this.blockMs };
+    const connection = new Connection(endpoint, purpose, (fault) => {
       this.endpoints.leave(endpoint, fault);
       this.router?.refreshSoon();
     });
     const onOpened = (): void => {
-      if (!connection.isReady || this.endpoints.isOutdated(endpoint)) return;
-      this.router?.onConnected(connection);
+      if (connection.isReady) this.router?.onConnected(connection);
     };
     connection.opened.then(onOpened, () => {}); // the waiting calls handle a failure
     return connection;
+  }
+
+  private async findWorkingNode(failed: Link): Promise<void> {
+    for (const endpoint of this.endpoints.alternativesAfterRefusal()) {
+      const isWorking = await this.guard.findsOwnNode([endpoint]);
+      if (failed !== this.current) return;
+      if (!isWorking) continue;
+      this.endpoints.choose(endpoint);
+      return this.drainCurrent();
+    }
   }
 
   private drainCurrent(): void {

@@ -1,15 +1,11 @@
-import {
-  ConnectionTimeoutError,
-  createClient,
-  ErrorReply,
-  type RedisClientOptions,
-  RESP_TYPES,
-} from "redis";
+import { ConnectionTimeoutError, ErrorReply, type RedisClientOptions, RESP_TYPES } from "redis";
 import { MAX_TIMER_MS } from "./arguments.js";
 import type { Endpoint, Fault } from "./endpoints.js";
-import { errorOf, hasCode, isTransient, SierraError } from "./errors.js";
+import { DisplacedError, errorOf, hasCode, isTransient, SierraError } from "./errors.js";
+import { type Lineage, parseLineage } from "./identity/lineage.js";
 import { loginCommand, withoutHandshake } from "./login.js";
 import type { Command, Reply } from "./protocol.js";
+import { newClient, type NodeRedisClient } from "./redis-clients.js";
 import { connectAndIdentify, type Identity } from "./routing/identity.js";
 import { type Membership, parseMembership } from "./routing/topology.js";
 import { checkServerVersion } from "./server-version.js";
@@ -19,6 +15,8 @@ import type { Caller, Link } from "./transport.js";
 const SUSPICIOUS_SILENCE_MS = 1500;
 /** A silent leader is left this soon, because the current node can repeat its requests. */
 const ROUTE_TIMEOUT_MS = 2000;
+/** The time that a request needs for its size, on a slow network and disk, is no stall. */
+const MIN_BYTES_PER_MS = 5000;
 
 /** The caller of requests that nobody waits for, and that do not keep the process alive. */
 export const BACKGROUND: Caller = { hasEnded: true };
@@ -28,11 +26,29 @@ const COMMAND_OPTIONS = {
   timeout: undefined, // would drop single commands from a transaction
 };
 
+/** Decides whether a connection leads to the client's store. */
+export interface Gate {
+  /** Throws unless the connection's `lineage` is that of the store. */
+  admit(connection: Connection): void;
+  /** Returns the error that calls get if an address cannot be used. */
+  explain(endpoint: Endpoint, error: SierraError): Promise<SierraError>;
+  onClosed(connection: Connection): void;
+}
+
+interface Request {
+  readonly caller?: Caller;
+  readonly commands: readonly Command[];
+}
+
 interface Purpose {
+  /** Without a gate, the connection only learns its `lineage`, and never becomes ready. */
+  gate?: Gate;
   /** How long the server may hold back a reply on purpose. */
   blockMs?: number;
-  /** Whether the connection is for routed requests. It then opens in the background. */
+  /** Whether the connection is for requests that the current node can repeat. */
   isRoute?: boolean;
+  /** Whether the process can end while the connection opens. */
+  isBackground?: boolean;
 }
 
 /** One socket, shared by concurrent requests. Keeps the process alive only during a request. */
@@ -42,30 +58,36 @@ export class Connection implements Link {
   /** Whether writes can follow MULTI without a test that the server accepts MULTI. */
   guardsTransactions = false;
   membership?: Membership;
+  lineage: Lineage = { ancestors: [] };
+  readonly isRoute: boolean;
 
+  private readonly gate?: Gate;
   private readonly blockMs: number;
   /** The caller of the requests that open the connection. */
   private readonly opener?: Caller;
-  private readonly client: ReturnType<typeof createClient>;
+  private readonly client: NodeRedisClient;
   private readonly teardown = new AbortController();
   private readonly silence: NodeJS.Timeout;
-  /** The functions that reject the unanswered requests, and the callers of these requests. */
-  private readonly pending = new Map<(error: SierraError) => void, Caller | undefined>();
+  /** The functions that reject the unanswered requests, oldest first. */
+  private readonly pending = new Map<(error: SierraError) => void, Request>();
   private silentSince = 0;
+  private answeredAt = -Infinity;
   private state: "opening" | "ready" | "draining" | "closed" = "opening";
 
   /** Calls `onLost` if the node fails, closes the connection or does not reply in time. */
   constructor(
     readonly endpoint: Endpoint,
-    { blockMs = 0, isRoute = false }: Purpose,
+    { gate, blockMs = 0, isRoute = false, isBackground = false }: Purpose,
     private readonly onLost: (fault: Fault) => void,
   ) {
     this.blockMs = blockMs;
-    this.opener = isRoute ? BACKGROUND : undefined;
+    this.gate = gate;
+    this.isRoute = isRoute;
+    this.opener = isBackground ? BACKGROUND : undefined;
     const options = endpoint.identity ? withoutHandshake(endpoint.options) : endpoint.options;
     const maxTimeoutMs = isRoute ? ROUTE_TIMEOUT_MS : MAX_TIMER_MS;
     const socketTimeoutMs = Math.min(endpoint.socketTimeoutMs + blockMs, maxTimeoutMs);
-    this.client = createClient({
+    this.client = newClient({
       ...options,
       socket: {
         ...options.socket,
@@ -75,7 +97,7 @@ export class Connection implements Link {
       },
       commandOptions: COMMAND_OPTIONS,
       maintNotifications: "disabled",
-    } as RedisClientOptions) as typeof this.client;
+    } as RedisClientOptions);
     this.client.on("error", (error) => this.fail(error));
     this.client.unref();
     this.silence = setTimeout(() => {
@@ -98,12 +120,40 @@ export class Connection implements Link {
     return this.state === "closed";
   }
 
+  /** The number of unanswered requests. */
+  get requests(): number {
+    return this.pending.size;
+  }
+
+  /** How long the node has held back the reply to the oldest request. */
+  get stalledMs(): number {
+    const oldest = this.pending.values().next().value;
+    if (!oldest || this.state === "opening") return 0;
+    const bytes = oldest.commands.flat().reduce((sum, word) => sum + word.length, 0);
+    return Math.max(0, performance.now() - this.silentSince - bytes / MIN_BYTES_PER_MS);
+  }
+
+  hasAnsweredWithin(ms: number): boolean {
+    return performance.now() - this.answeredAt < ms;
+  }
+
+  /** Asks again, because a node can be fenced. Closes a connection that the gate now rejects. */
+  async leadsToOwnStore(): Promise<boolean> {
+    try {
+      await this.greet(BACKGROUND);
+      if (!this.isClosed) this.gate?.admit(this);
+    } catch (error) {
+      this.fail(error);
+    }
+    return !this.isClosed;
+  }
+
   /** Sends commands in one round trip. Returns their replies, or throws the first error. */
   send(commands: readonly Command[], caller?: Caller): Promise<Reply[]> {
     const replies = commands.map((command) =>
       this.client.sendCommand<Reply>(command, COMMAND_OPTIONS),
     );
-    return this.watch(Promise.all(replies), caller);
+    return this.watch(Promise.all(replies), caller, commands);
   }
 
   /** Closes the connection once all requests have their replies. */
@@ -121,10 +171,13 @@ export class Connection implements Link {
 
   /** Discards what remains unsent of a cancelled write, unless other calls need the connection. */
   onWriteCancelled(): void {
-    for (const caller of this.pending.values()) {
-      if (!caller?.hasEnded) return this.leaveIfSilent();
-    }
-    this.abandon();
+    if (this.isNeeded()) this.leaveIfSilent();
+    else this.abandon();
+  }
+
+  /** Like `onWriteCancelled`, but does not count the silence against the node. */
+  closeIfUnneeded(): void {
+    if (!this.isNeeded()) this.close(new DisplacedError());
   }
 
   /** Closes the connection. The node's next connection continues to count the silence. */
@@ -138,6 +191,7 @@ export class Connection implements Link {
   close(reason: unknown = new Error("the client has closed the connection")): void {
     if (this.isClosed) return;
     this.state = "closed";
+    this.gate?.onClosed(this);
     clearTimeout(this.silence);
     for (const reject of this.pending.keys()) reject(translate(reason));
     this.pending.clear();
@@ -146,15 +200,27 @@ export class Connection implements Link {
   }
 
   private async open(): Promise<void> {
+    const { gate, endpoint } = this;
+    if (!gate) return this.connect().then(() => this.greet(this.opener));
+    let checks: Promise<[void, boolean]>;
+    try {
+      await this.connect();
+      checks = Promise.all([checkServerVersion(this, this.opener), this.permitsMulti()]);
+      checks.catch(() => {}); // matters only for a node of the store
+      await this.greet(this.opener);
+      if (!this.isClosed) gate.admit(this);
+    } catch (error) {
+      this.fail(error);
+      throw await gate.explain(endpoint, translate(error));
+    }
+    [, this.guardsTransactions] = await checks;
+    if (this.state === "opening") this.state = "ready";
+  }
+
+  private connect(): Promise<unknown> {
     const { identity } = this.endpoint;
     const connected = identity ? this.connectToDiscovered(identity) : this.client.connect();
-    await this.watch<unknown>(connected, this.opener);
-    [, this.guardsTransactions, this.membership] = await Promise.all([
-      checkServerVersion(this, this.opener),
-      this.permitsMulti(),
-      this.readMembership(),
-    ]);
-    if (this.state === "opening") this.state = "ready";
+    return this.watch<unknown>(connected, this.opener);
   }
 
   /** Logs in only after the node has proved its identity on this socket, which never reconnects. */
@@ -170,13 +236,14 @@ export class Connection implements Link {
     }
   }
 
-  private async readMembership(): Promise<Membership | undefined> {
+  private async greet(caller?: Caller): Promise<void> {
     try {
-      const [hello] = await this.send([["HELLO"]], this.opener);
-      return parseMembership(hello);
+      const [hello] = await this.send([["HELLO"]], caller);
+      this.membership = parseMembership(hello);
+      this.lineage = parseLineage(hello);
     } catch (error) {
-      if (isTransient(error)) throw error;
-      return undefined; // a proxy can reject HELLO
+      // A proxy can reject HELLO. The node then counts as one without an id.
+      if (isTransient(error) || hasCode(error, "NOAUTH")) throw error;
     }
   }
 
@@ -189,6 +256,10 @@ export class Connection implements Link {
       if (!isTransient(error) && hasCode(error, "NOPERM", "INVALIDARG", "ERR")) return false;
       throw error;
     }
+  }
+
+  private isNeeded(): boolean {
+    return this.pending.values().some(({ caller }) => !caller?.hasEnded);
   }
 
   private silentMs(): number {
@@ -209,11 +280,15 @@ export class Connection implements Link {
   }
 
   /** Applies the socket timeout to a request. */
-  private watch<T>(request: Promise<T>, caller?: Caller): Promise<T> {
+  private watch<T>(
+    request: Promise<T>,
+    caller?: Caller,
+    commands: readonly Command[] = [],
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.pending.size === 0) this.restartTimeout();
       if (caller !== BACKGROUND) this.silence.ref();
-      this.pending.set(reject, caller);
+      this.pending.set(reject, { caller, commands });
       request.then(
         (reply) => {
           resolve(reply);
@@ -235,6 +310,7 @@ export class Connection implements Link {
 
   private onAnswered(request: (error: SierraError) => void): void {
     this.pending.delete(request);
+    this.answeredAt = performance.now();
     if (this.isReady) this.endpoint.silentMs = 0;
     if (this.pending.size > 0) this.restartTimeout();
     else if (this.state === "draining") this.close();

@@ -26,6 +26,8 @@ export interface ConnectionOptions {
 
 /** How to connect to one node. */
 export interface Endpoint {
+  /** The host and port, or the path of a socket. */
+  readonly name: string;
   readonly options: RedisClientOptions;
   readonly socketTimeoutMs: number;
   /** What the node at a discovered address must prove before the login. Absent if it is listed. */
@@ -44,8 +46,6 @@ export class Endpoints {
   private readonly quarantineEnds = new WeakMap<Endpoint, number>();
   /** The advertised addresses that have worked, by node index. */
   private readonly discovered = new Map<number, Endpoint>();
-  /** The cluster of the discovered nodes. Empty for a single server. */
-  private clusterId = "";
 
   /** `template` has the login and the TLS settings for discovered nodes. */
   private constructor(
@@ -76,12 +76,17 @@ export class Endpoints {
     const { url, username, password, credentialsProvider, name, RESP } = client;
     const socket = client.socket?.tls ? withSecureContext(client.socket) : client.socket;
     const options = { url, socket, username, password, credentialsProvider, name, RESP };
-    const endpoint = { options, socketTimeoutMs: DEFAULT_SOCKET_TIMEOUT_MS, silentMs: 0 };
+    const socketTimeoutMs = DEFAULT_SOCKET_TIMEOUT_MS;
+    const endpoint = { name: nameOf(options), options, socketTimeoutMs, silentMs: 0 };
     return new Endpoints([endpoint], endpoint, discovers && canLogInLater(options));
   }
 
   get current(): Endpoint {
     return this.chosen;
+  }
+
+  get all(): Endpoint[] {
+    return [...this.listed, ...this.discovered.values()];
   }
 
   get usesTls(): boolean {
@@ -94,7 +99,8 @@ export class Endpoints {
     const socket = { ...options.socket, ...address, connectTimeout: CONNECT_TIMEOUT_MS };
     if ("path" in socket) delete socket.path;
     const moved = { ...options, url: undefined, socket } as RedisClientOptions;
-    return withServerName({ options: moved, socketTimeoutMs, identity, silentMs: 0 });
+    const name = nameOf(moved);
+    return withServerName({ name, options: moved, socketTimeoutMs, identity, silentMs: 0 });
   }
 
   onVerified(endpoint: Endpoint): void {
@@ -108,34 +114,60 @@ export class Endpoints {
     }
   }
 
-  /** Forgets the nodes of any other cluster. `listed` is an address that leads to this one. */
-  adopt(clusterId: string, listed = this.listed[0]): void {
-    this.clusterId = clusterId;
-    this.retainDiscovered((identity) => identity.clusterId === clusterId);
-    if (this.isOutdated(this.chosen)) this.chosen = listed;
+  /** Makes a node the current one. */
+  choose(endpoint: Endpoint): void {
+    this.quarantineEnds.delete(endpoint);
+    this.chosen = endpoint;
   }
 
-  /** Whether an address was discovered in a cluster that the store has left. */
-  isOutdated({ identity }: Endpoint): boolean {
-    return identity !== undefined && identity.clusterId !== this.clusterId;
+  /** Prefers the other nodes for a while. */
+  avoid(endpoint: Endpoint): void {
+    this.quarantineEnds.set(endpoint, performance.now() + QUARANTINE_MS);
   }
 
   /** Moves to the next node, unless an earlier failure has already left this one. */
   leave(failed: Endpoint, fault: Fault): void {
-    const now = performance.now();
-    if (fault === "silence") this.quarantineEnds.set(failed, now + QUARANTINE_MS);
+    if (fault === "silence") this.avoid(failed);
     if (failed !== this.current) return;
     if (fault === "refusal") {
-      if (now < this.stayUntil) return;
-      this.stayUntil = now + MIN_STAY_MS;
+      this.chosen = this.alternativesAfterRefusal().at(0) ?? failed;
+    } else {
+      const others = this.others();
+      this.chosen = others.find((other) => !this.isAvoided(other)) ?? others.at(0) ?? failed;
     }
-    const all = [...this.listed, ...this.discovered.values()];
-    const index = all.indexOf(failed);
-    const others = index < 0 ? all : [...all.slice(index + 1), ...all.slice(0, index)];
-    const responsive = others.find((other) => (this.quarantineEnds.get(other) ?? 0) <= now);
-    const next = fault === "refusal" ? responsive : (responsive ?? others.at(0));
-    if (next) this.chosen = next;
   }
+
+  /** Returns the nodes to try instead of the current one, or none if that was done just now. */
+  alternativesAfterRefusal(): Endpoint[] {
+    const now = performance.now();
+    if (now < this.stayUntil) return [];
+    this.stayUntil = now + MIN_STAY_MS;
+    return this.others().filter((other) => !this.isAvoided(other));
+  }
+
+  /** Begins with the node after the current one. */
+  private others(): Endpoint[] {
+    const { all } = this;
+    const index = all.indexOf(this.chosen);
+    return index < 0 ? all : [...all.slice(index + 1), ...all.slice(0, index)];
+  }
+
+  private isAvoided(endpoint: Endpoint): boolean {
+    return (this.quarantineEnds.get(endpoint) ?? 0) > performance.now();
+  }
+}
+
+function nameOf({ url, socket }: RedisClientOptions): string {
+  const {
+    host = "localhost",
+    port = 6379,
+    path,
+  } = (socket ?? {}) as Partial<Address> & {
+    path?: string;
+  };
+  const parsed = url ? URL.parse(url) : null;
+  if (parsed?.hostname) return `${parsed.hostname}:${parsed.port || 6379}`;
+  return path ?? `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
 }
 
 /** Parses the certificates once, instead of for each connection. */
@@ -168,6 +200,7 @@ function parseEndpoint(
   const host = url.hostname.replace(/^\[|\]$/g, "");
   const tcp = { host, port: Number(url.port || 6379), connectTimeout: CONNECT_TIMEOUT_MS };
   return {
+    name: nameOf({ socket: tcp }),
     options: {
       socket: isSecure ? { ...sharedTls(), ...tcp, tls: true } : tcp,
       username: decodeURIComponent(url.username) || username,

@@ -74,6 +74,20 @@ export class ReadModelTimeoutError extends SierraError {
   }
 }
 
+/** A node is fenced or has not joined, so it might belong to any store. */
+export class NotReadyError extends SierraError {
+  constructor(address: string) {
+    super(`CLUSTERDOWN the node at ${address} is fenced or has not joined its cluster`);
+  }
+}
+
+/** The client has given up a connection to a working node, so that other partitions can proceed. */
+export class DisplacedError extends SierraError {
+  constructor() {
+    super("CONNECTION no reply in time; a partition may have no leader");
+  }
+}
+
 export function describe(error: unknown): string {
   try {
     return String(error);

@@ -1,8 +1,8 @@
 import { Call } from "./call.js";
 import { Channel } from "./channel.js";
-import type { Endpoints } from "./endpoints.js";
 import { RetryTimeoutError } from "./errors.js";
 import { decodeEvents, type Event, FEED_FIELDS, type NewEvent, type Row } from "./events.js";
+import type { StoreGuard } from "./identity/guard.js";
 import type { Parser } from "./json.js";
 import { type Command, field, type Reply } from "./protocol.js";
 import type { Link } from "./transport.js";
@@ -80,10 +80,10 @@ export class Poller<E extends NewEvent> {
   readonly channel: Channel;
 
   constructor(
-    endpoints: Endpoints,
+    guard: StoreGuard,
     private readonly parser: Parser,
   ) {
-    this.channel = new Channel(endpoints, BLOCK_MS);
+    this.channel = new Channel(guard, BLOCK_MS);
   }
 
   /** Repeats an EFEED until it returns a page. Returns undefined once the signal has aborted. */

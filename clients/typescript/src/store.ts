@@ -11,6 +11,7 @@ import { type Evolve, foldStream, type Initial, type TransactionFoldOptions } fr
 import { followFeed } from "./follow.js";
 import type { Handler } from "./handlers.js";
 import { checkComplete, type Range, readHistory, type TrimOptions } from "./history.js";
+import { StoreGuard } from "./identity/guard.js";
 import { parse, type Parser, type Stored } from "./json.js";
 import { MemoryTransport } from "./memory/transport.js";
 import type { Database } from "./projection/database.js";
@@ -93,8 +94,9 @@ export class Store<E extends NewEvent = NewEvent> {
     this.withCall({}, action, SNAPSHOT_TIMEOUT_MS);
 
   /**
-   * Connects to the first node that answers. After a failure, the store moves to the next URL.
-   * In a cluster, it also finds the other nodes, and sends appends and reads to the leaders.
+   * Connects to the store that most URLs lead to, and never moves to an unrelated one. After a
+   * failure, it uses the next URL. In a cluster, it also finds the other nodes, and sends appends
+   * and reads to the leaders.
    *
    * @example
    * const store = await Store.connect<AccountEvent>(["redis://a:9090", "redis://b:9090"]);
@@ -104,9 +106,9 @@ export class Store<E extends NewEvent = NewEvent> {
     options: ConnectOptions = {},
   ): Promise<Store<E>> {
     const endpoints = Endpoints.fromUrls([urls].flat(), options, options.discovery ?? true);
-    const store = new Store<E>(new Channel(endpoints), options);
+    const store = new Store<E>(new Channel(new StoreGuard(endpoints)), options);
     try {
-      await store.withCall(options, (call) => call.request((connection) => connection.opened));
+      await store.withCall(options, (call) => call.connect());
       return store;
     } catch (error) {
       await store.close();

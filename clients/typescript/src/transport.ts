@@ -1,4 +1,5 @@
-import type { Endpoints } from "./endpoints.js";
+import type { SierraError } from "./errors.js";
+import type { StoreGuard } from "./identity/guard.js";
 import type { Destination } from "./partition-key.js";
 import type { Command, Reply } from "./protocol.js";
 import type { Membership } from "./routing/topology.js";
@@ -22,6 +23,19 @@ export interface Link {
   close(): void;
 }
 
+/** Returns a link that never becomes ready, so that a call waits and then asks its route again. */
+export function placeholderUntil(opened: Promise<void>): Link {
+  return {
+    opened,
+    isReady: false,
+    guardsTransactions: false,
+    send: () => Promise.reject(new Error("a placeholder carries no commands")),
+    leaveIfSilent: () => {},
+    onWriteCancelled: () => {},
+    close: () => {},
+  };
+}
+
 /** Chooses the link for each attempt of a request. */
 export interface Route {
   /** Begins an attempt, which `leave` must end. Returns undefined if earlier requests go first. */
@@ -31,7 +45,8 @@ export interface Route {
   leave(): void;
   /** Learns from the reply to the last command of a write. */
   onWritten(commands: readonly Command[], reply: Reply): void;
-  onFailure(failed: Link): void;
+  /** The next attempt waits for the result. */
+  onFailure(failed: Link, error: SierraError): Promise<void> | void;
 }
 
 /** Returns a route that always uses the transport's current connection. */
@@ -52,8 +67,8 @@ export interface Transport {
   readonly shortcuts: Record<ShortcutName, Pick<Shortcut, "isAvailable" | "suspend">>;
   readonly queues: Queues;
   readonly warnedCauses: Set<string>;
-  /** Returns the nodes for a method of the store that needs a server. */
-  requireServer(method: string): Endpoints;
+  /** Returns the way to the nodes for a method of the store that needs a server. */
+  requireServer(method: string): StoreGuard;
   connection(): Link;
   /** Without a destination, the route leads to the current node. */
   route(destination?: Destination): Route;

@@ -14,6 +14,8 @@ export async function eventually(condition) {
 
 export class FakeCluster {
   id = "cluster-1";
+  /** The fields of HELLO that describe the store. A server of 0.11.0 has none. */
+  lineage = {};
   nodes = [];
   /** The leader of each partition. */
   leaders = [1];
@@ -53,7 +55,12 @@ export class FakeCluster {
       this.leaders.length === 1 && this.leaders[0] !== index ? { leader: this.leaders[0] } : {};
     const append = () => ({ stream_version: 0, ...leaderField() });
     return {
-      HELLO: () => ({ num_partitions: this.leaders.length, node: index, cluster_id: this.id }),
+      HELLO: () => ({
+        num_partitions: this.leaders.length,
+        node: index,
+        cluster_id: this.id,
+        ...this.lineage,
+      }),
       INFO: ([, section]) => (section === "cluster" ? this.#info() : undefined),
       EIDENTIFY: ([, challenge]) =>
         createHmac("sha256", this.id)

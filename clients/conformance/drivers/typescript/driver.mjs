@@ -15,18 +15,27 @@ trace.setGlobalTracerProvider(provider);
 context.setGlobalContextManager(new AsyncLocalStorageContextManager());
 propagation.setGlobalPropagator(new W3CTraceContextPropagator());
 
+const namedClients = new Map();
+
 // Each operation fills `result`, which thus also holds what the operation has seen before an error.
 const operations = {
-  async append(store, { stream, events, expected, trace: headers = {} }, result) {
-    const options = { expected: expected === undefined ? undefined : BigInt(expected) };
+  async connect(_, { client, addresses, timeoutMillis }) {
+    const urls = addresses.map((address) => `redis://${address}`);
+    const store = await Store.connect(urls, { signal: AbortSignal.timeout(timeoutMillis) });
+    namedClients.set(client, { store, timeoutMillis });
+  },
+
+  async append(store, { stream, events, expected, trace: headers = {}, client }, result) {
+    const version = expected === undefined ? undefined : BigInt(expected);
+    const options = { expected: version, signal: limitOf(client) };
     result.version = await context.with(propagation.extract(ROOT_CONTEXT, headers), () =>
       store.append(stream, events.map(newEvent), options),
     );
   },
 
-  async read(store, { stream, after, last, allowTrimmed, bytes }, result) {
+  async read(store, { stream, after, last, allowTrimmed, bytes, client }, result) {
     const range = { after: after === undefined ? undefined : BigInt(after), last };
-    const events = await store.read(stream, { ...range, allowTrimmed });
+    const events = await store.read(stream, { ...range, allowTrimmed, signal: limitOf(client) });
     result.events = events.map((event) => describe(event, bytes));
   },
 
@@ -128,6 +137,10 @@ const operations = {
   },
 };
 
+function limitOf(client) {
+  return client === undefined ? undefined : AbortSignal.timeout(namedClients.get(client).timeoutMillis);
+}
+
 async function deleteStream(stream) {
   const redis = await createClient({ url: process.argv[2] }).connect();
   await redis.sendCommand(["ETRIM", stream, "ALL"]).finally(() => redis.close());
@@ -188,7 +201,8 @@ const plainStore = await Store.connect(process.argv[2]);
 const tracedStore = await Store.connect(process.argv[2], { tracing: true });
 
 async function serve(request) {
-  const store = request.trace || request.traced ? tracedStore : plainStore;
+  const defaultStore = request.trace || request.traced ? tracedStore : plainStore;
+  const store = namedClients.get(request.client)?.store ?? defaultStore;
   const result = { id: request.id };
   try {
     await operations[request.operation](store, request, result);

@@ -1,7 +1,9 @@
-import { BACKGROUND, Connection } from "../connection.js";
+import { BACKGROUND, Connection, type Gate } from "../connection.js";
 import type { Endpoint, Endpoints } from "../endpoints.js";
 import { Schedule } from "./schedule.js";
-import { type Membership, parseMembership, parseTopology, type Topology } from "./topology.js";
+import { parseTopology, type Topology } from "./topology.js";
+
+const NO_LEADER = -1;
 
 /**
  * Finds the nodes and leaders of a cluster, and connects to the nodes, all in the background. Only
@@ -14,20 +16,25 @@ export class Discovery {
   private readonly routes = new Map<number, Connection>();
   /** Also contains the connections that are opening or draining. */
   private readonly connections = new Set<Connection>();
-  /** The listed addresses that led to this cluster when they last answered. */
-  private readonly entrances = new Set<Endpoint>();
   private readonly schedule = new Schedule(() => this.refresh());
   private current?: Connection;
-  private clusterId = "";
   private isStopped = false;
 
-  constructor(private readonly endpoints: Endpoints) {}
+  constructor(
+    private readonly endpoints: Endpoints,
+    private readonly gate: Gate,
+    private readonly clusterId: string,
+  ) {}
 
-  /** Takes note of the channel's new connection, which decides the cluster. */
-  onConnected(current: Connection, { clusterId }: Membership): void {
+  /** Takes note of the channel's new connection. */
+  onConnected(current: Connection): void {
     this.current = current;
-    this.onGreeted(current, clusterId);
     this.refreshSoon();
+  }
+
+  /** Whether the cluster has reported that the partition has no leader. */
+  isLeaderless(partition: number): boolean {
+    return this.leaders.get(partition) === NO_LEADER;
   }
 
   /** Returns an open connection to the leader, unless the current connection is the best choice. */
@@ -44,6 +51,12 @@ export class Discovery {
   onLeader(partition: number, leader: number): void {
     if (this.leaders.get(partition) === leader) return;
     this.leaders.set(partition, leader);
+    this.refreshSoon();
+  }
+
+  /** Sends a partition's requests to the current node until the cluster names its leader again. */
+  forgetLeader(partition: number): void {
+    if (!this.isLeaderless(partition)) this.leaders.delete(partition);
     this.refreshSoon();
   }
 
@@ -72,9 +85,7 @@ export class Discovery {
   }
 
   private async refresh(): Promise<void> {
-    // Its reply follows those to all requests from before the routing, which are in no lane.
     const topology = await this.readTopology();
-    const { clusterId } = this;
     if (this.isStopped) return;
     if (topology) {
       this.leaders = topology.leaders;
@@ -82,60 +93,24 @@ export class Discovery {
     }
     this.retainRoutes((node) => this.isWanted(node, topology));
     await Promise.all(this.unusedListed().map((endpoint) => this.connect(endpoint, topology)));
-    if (!topology || clusterId !== this.clusterId) return;
+    if (!topology) return;
     await Promise.all(this.advertised(topology).map((each) => this.connect(each, topology)));
   }
 
   /** Returns undefined if no node answers, or if the client may use only the listed addresses. */
   private async readTopology(): Promise<Topology | undefined> {
+    if (!this.endpoints.discovers) return undefined;
     for (const source of [this.current, ...this.routes.values()]) {
-      if (!source?.isReady || this.isStopped) continue;
+      if (!source?.isReady || this.isStopped || !(await source.leadsToOwnStore())) continue;
       try {
-        const [hello] = await source.send([["HELLO"]], BACKGROUND);
-        const clusterId = parseMembership(hello)?.clusterId;
-        if (!clusterId) continue; // a fenced node cannot speak for the cluster
-        this.onGreeted(source, clusterId);
-        if (!this.endpoints.discovers) return undefined;
-        if (clusterId !== this.clusterId || !source.isReady) continue;
         const [info] = await source.send([["INFO", "cluster"]], BACKGROUND);
         const topology = parseTopology(String(info), this.endpoints.usesTls);
-        if (clusterId === this.clusterId && topology.nodes.size > 0) return topology;
+        if (topology.nodes.size > 0) return topology;
       } catch {
         // The node has failed, or the user may not run INFO.
       }
     }
     return undefined;
-  }
-
-  /** Takes note of the cluster id in a reply to HELLO, which is undefined for a single server. */
-  private onGreeted(source: Connection, clusterId: string | undefined): void {
-    if (this.isStopped || clusterId === "") return;
-    const { endpoint } = source;
-    if (clusterId !== this.clusterId && this.isAuthority(source)) this.adopt(source, clusterId);
-    if (clusterId === this.clusterId && !endpoint.identity) this.entrances.add(endpoint);
-    else this.entrances.delete(endpoint);
-  }
-
-  /** A listed address that moves to another store, as after a restore, overrules the discovered nodes. */
-  private isAuthority(source: Connection): boolean {
-    if (source === this.current) return true;
-    const inUse = this.current?.isReady ? this.current.endpoint : this.endpoints.current;
-    const { endpoint } = source;
-    return this.entrances.has(endpoint) && (inUse === endpoint || inUse.identity !== undefined);
-  }
-
-  /** Forgets the nodes of the former cluster. */
-  private adopt(source: Connection, clusterId = ""): void {
-    if (source !== this.current) {
-      this.current?.drain();
-      this.current = undefined;
-    }
-    this.clusterId = clusterId;
-    this.leaders.clear();
-    this.entrances.clear();
-    this.retainRoutes(() => false);
-    this.endpoints.adopt(clusterId, source.endpoint);
-    this.refreshSoon();
   }
 
   private retainRoutes(isRetained: (node: number) => boolean): void {
@@ -166,8 +141,9 @@ export class Discovery {
 
   /** Opens a connection, and keeps it if it is the best way to a node of the cluster. */
   private async connect(endpoint: Endpoint, topology?: Topology): Promise<void> {
-    if (this.isStopped || this.clusterId === "") return;
-    const connection = new Connection(endpoint, { isRoute: true }, (fault) => {
+    if (this.isStopped) return;
+    const purpose = { gate: this.gate, isRoute: true, isBackground: true };
+    const connection = new Connection(endpoint, purpose, (fault) => {
       if (![...this.routes.values()].includes(connection)) return;
       this.endpoints.leave(endpoint, fault);
       this.onFailure(connection.membership?.node);
@@ -175,7 +151,6 @@ export class Discovery {
     this.connections.add(connection);
     await connection.opened.catch(() => {}); // the next refresh tries again
     const { membership } = connection;
-    if (connection.isReady) this.onGreeted(connection, membership?.clusterId);
     if (!connection.isReady || membership?.clusterId !== this.clusterId) return connection.close();
 
     const other = this.routes.get(membership.node);

@@ -5,15 +5,21 @@ import type { Link } from "../transport.js";
  * another, and after a failure, later requests wait until all earlier attempts have ended.
  */
 export class Lane {
-  private connection?: Link;
-  private attempts = 0;
+  /** The link of the running attempts. Absent after a failure. */
+  link?: Link;
+  attempts = 0;
   private waiting: { position: number; wake: () => void }[] = [];
 
+  /** Whether an attempt can begin on any link. */
+  get isEmpty(): boolean {
+    return this.attempts === 0 && this.waiting.length === 0;
+  }
+
   /** Begins an attempt, unless it could overtake another. */
-  tryEnter(connection: Link): boolean {
+  tryEnter(link: Link): boolean {
     if (this.waiting.length > 0) return false;
-    if (this.attempts > 0 && connection !== this.connection) return false;
-    this.connection = connection;
+    if (this.attempts > 0 && link !== this.link) return false;
+    this.link = link;
     this.attempts++;
     return true;
   }
@@ -25,12 +31,12 @@ export class Lane {
 
   /** Admits no further attempts until the running ones have ended. */
   block(): void {
-    this.connection = undefined;
+    this.link = undefined;
   }
 
   leave(): void {
     if (--this.attempts > 0) return;
-    this.connection = undefined;
+    this.link = undefined;
     // The delay lets the request that has just left take its place for a retry.
     if (this.waiting.length > 0) setImmediate(() => this.wakeAll());
   }
