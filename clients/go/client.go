@@ -19,7 +19,7 @@ const pingTimeout = 250 * time.Millisecond
 //
 // Given a [*redis.Client], the store opens its own connections with the client's options and pipeline hooks, and works
 // until the store or the client is closed. Any other implementation carries the store's requests itself, with its own
-// pool and timeouts, and without routing.
+// pool and timeouts, without routing, and with an additional round trip that checks the identity of the store.
 func New(client redis.Cmdable) *Store { return Options{}.New(client) }
 
 // storeOf returns the store of [New], without a tracer.
@@ -30,8 +30,8 @@ func storeOf(client redis.Cmdable, discovers bool) *Store {
 		return store
 	}
 	borrowed := &borrowedClient{client: client}
-	open := func(time.Duration) connection { return borrowed }
-	return newStore(newCluster(0, &node{open: open}))
+	borrowed.node = &node{open: func(time.Duration) connection { return borrowed }}
+	return newStore(newCluster(0, borrowed.node))
 }
 
 // clientClusters maps a clusterKey to a *cluster. The stores of one client share their connections, because an
@@ -104,6 +104,7 @@ func (r redirect) ProcessPipelineHook(redis.ProcessPipelineHook) redis.ProcessPi
 // A borrowedClient is a connection through a client whose settings the store cannot copy.
 type borrowedClient struct {
 	client           redis.Cmdable
+	node             *node
 	isVersionChecked atomic.Bool // once for the store, because the client hides its connections
 }
 
@@ -112,14 +113,15 @@ func (b *borrowedClient) roundTrip(ctx context.Context, commands []command) ([]a
 		replies []any
 		err     error
 	}
+	var isSent atomic.Bool
 	done := make(chan result, 1)
 	go func() { // go-redis ignores the context while it reads
-		replies, err := b.send(ctx, commands)
+		replies, err := b.send(ctx, commands, &isSent)
 		done <- result{replies, err}
 	}()
 	select {
 	case <-ctx.Done():
-		return nil, &connectionError{cause: ctx.Err(), sent: true}
+		return nil, &connectionError{cause: ctx.Err(), sent: isSent.Load()}
 	case r := <-done:
 		if errors.Is(r.err, redis.ErrClosed) {
 			return nil, ErrClosed
@@ -128,12 +130,24 @@ func (b *borrowedClient) roundTrip(ctx context.Context, commands []command) ([]a
 	}
 }
 
-func (b *borrowedClient) send(ctx context.Context, commands []command) ([]any, error) {
+// send checks the store before each request, because the client reconnects unnoticed.
+func (b *borrowedClient) send(ctx context.Context, commands []command, isSent *atomic.Bool) ([]any, error) {
+	g, err := requestGreeting(ctx, b.client.Pipeline())
+	if err != nil {
+		return nil, unsent(convertError(err))
+	}
+	if rejected := b.node.cluster.admit(b.node, g); rejected != nil {
+		return nil, &connectionError{cause: rejected}
+	}
 	if !b.isVersionChecked.Load() {
 		if err := checkServerVersion(ctx, b.client); err != nil {
 			return nil, unsent(convertError(err))
 		}
 		b.isVersionChecked.Store(true)
+	}
+	isSent.Store(true)
+	if err := ctx.Err(); err != nil { // roundTrip may have reported the request as unsent
+		return nil, &connectionError{cause: err}
 	}
 	return pipeline(ctx, b.client.Pipeline(), commands)
 }

@@ -21,8 +21,9 @@ const (
 )
 
 // A cluster chooses the node for each request, and keeps the idle connections. This file has the pools and the
-// failover, membership.go the known nodes, and routing.go the leaders.
+// failover, admission.go the store, membership.go the known nodes, and routing.go the leaders.
 type cluster struct {
+	listed     []*node
 	poolSize   int          // for each node
 	discovers  bool         // whether the store may use addresses that are not listed
 	isCluster  atomic.Bool  // false until a listed address has led to a node of a cluster
@@ -32,8 +33,14 @@ type cluster struct {
 	appendMany, divergenceCheck shortcut
 	turns                       *turnQueues
 	snapshotWarnings            sync.Map // has a key for each snapshotWarning that has been logged
+	skipWarnings                sync.Map // has a key for each address and unrelated store that has been logged
 
-	mu        sync.Mutex
+	mu               sync.Mutex
+	choice           storeChoice
+	survey           *survey // the running one, or nil
+	surveyedAt       time.Time
+	hasSeenSuccessor bool // since the last survey
+
 	nodes     []*node // the listed nodes come first
 	current   *node   // gets all requests that have no better route
 	clusterID string
@@ -44,10 +51,12 @@ type cluster struct {
 
 func newCluster(poolSize int, listed ...*node) *cluster {
 	c := &cluster{
-		poolSize: positiveOr(poolSize, connectionsPerProcessor*runtime.GOMAXPROCS(0)),
-		turns:    newTurnQueues(),
-		current:  listed[0],
-		targets:  map[int]*node{},
+		poolSize:   positiveOr(poolSize, connectionsPerProcessor*runtime.GOMAXPROCS(0)),
+		listed:     listed,
+		surveyedAt: time.Now(),
+		turns:      newTurnQueues(),
+		current:    listed[0],
+		targets:    map[int]*node{},
 	}
 	for _, n := range listed {
 		c.add(n)
@@ -57,8 +66,7 @@ func newCluster(poolSize int, listed ...*node) *cluster {
 
 // add makes a new node part of the cluster. The caller holds c.mu if the cluster is in use.
 func (c *cluster) add(n *node) {
-	n.slots = make(chan struct{}, c.poolSize)
-	n.greeted = func(g greeting) { c.greeted(n, g) }
+	n.cluster, n.slots = c, newSlotPool(c.poolSize)
 	c.nodes = append(c.nodes, n)
 }
 
@@ -72,6 +80,14 @@ func (c *cluster) currentNode() *node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.current
+}
+
+// mayStillUse reports whether a request that has waited for the current node may use it. The failures of one partition
+// change the current node all the time, and must not make the requests for other partitions wait again.
+func (c *cluster) mayStillUse(n *node) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return n == c.current || (c.isHealthy(n) && c.seemsToWork(n))
 }
 
 // take returns an idle or new connection to a node.
@@ -90,12 +106,12 @@ func (c *cluster) take(n *node) connection {
 // put returns a connection from take.
 func (c *cluster) put(n *node, conn connection) {
 	c.mu.Lock()
-	isRetired := n.isRetired
-	if !isRetired && !conn.isClosed() {
+	isSurplus := n.isRetired || len(n.idle) >= 2*c.poolSize // the regular and the spare slots
+	if !isSurplus && !conn.isClosed() {
 		n.idle = append(n.idle, conn)
 	}
 	c.mu.Unlock()
-	if isRetired {
+	if isSurplus {
 		conn.close()
 	}
 }
@@ -105,17 +121,21 @@ func (c *cluster) replied(n *node, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n.silence, n.countedUntil, n.avoidUntil = 0, time.Now(), time.Time{}
+	if err == nil { // an error may come from the handshake
+		n.failure = nil
+	}
 	if isRetryable(err) {
 		c.moveFrom(n)
 		c.refreshes.hasten()
 	}
 }
 
-// disconnected records a broken or silent connection. The node's idle connections are probably no better.
+// disconnected records a broken, silent or rejected connection.
 func (c *cluster) disconnected(n *node, err error) {
-	c.closeIdle(n)
+	c.closeIdleAfter(n, err)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	n.failure = err
 	if failure, ok := errors.AsType[net.Error](err); ok && failure.Timeout() {
 		n.avoidUntil = time.Now().Add(quarantine)
 	}
@@ -150,15 +170,15 @@ func (c *cluster) avoids(n *node) bool {
 	return n.isRetired || (c.current != n && time.Now().Before(n.avoidUntil))
 }
 
-// moveFrom moves to the next node that may work, unless another request has already left the failed node. It reports
+// moveFrom moves to the next node that seems to work, unless another request has already left the failed node. It reports
 // whether the failed node has been left. The caller holds c.mu.
 func (c *cluster) moveFrom(failed *node) bool {
-	return c.current != failed || c.moveToNext(c.mayWork)
+	return c.current != failed || c.moveToNext(c.seemsToWork)
 }
 
-// leave is like moveFrom, but falls back to any listed node, which may have recovered. The caller holds c.mu.
+// leave is like moveFrom, but falls back to nodes that have failed, and may have recovered. The caller holds c.mu.
 func (c *cluster) leave(failed *node) {
-	if !c.moveFrom(failed) {
+	if !c.moveFrom(failed) && !c.moveToNext(c.isHealthy) && !c.moveToNext(c.mayWork) {
 		c.moveToNext((*node).isListed)
 	}
 }
@@ -172,6 +192,9 @@ func (c *cluster) moveToNext(accepts func(*node) bool) bool {
 	return next >= 0
 }
 
+// seemsToWork is like mayWork, but also requires that the last contact has not failed. The caller holds c.mu.
+func (c *cluster) seemsToWork(n *node) bool { return n.failure == nil && c.mayWork(n) }
+
 // mayWork accepts a listed node unless there is evidence against it. The caller holds c.mu.
 func (c *cluster) mayWork(n *node) bool {
 	if time.Now().Before(n.avoidUntil) {
@@ -183,10 +206,36 @@ func (c *cluster) mayWork(n *node) bool {
 	return n.isBalanced || !n.greeting.isNode || !c.isDown(n.greeting.index)
 }
 
+// healthyListedNode returns nil if no listed address is known to lead to a working node of the cluster.
+func (c *cluster) healthyListedNode() *node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := slices.IndexFunc(c.listed, c.isHealthy); i >= 0 {
+		return c.listed[i]
+	}
+	return nil
+}
+
+// returnToListed leaves a discovered node if a listed address works again.
+func (c *cluster) returnToListed() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.current.isListed() {
+		c.moveToNext(func(n *node) bool { return n.isListed() && c.isHealthy(n) && c.seemsToWork(n) })
+	}
+}
+
 // nodesAfter returns the other nodes in the order of the failover. The caller holds c.mu.
 func (c *cluster) nodesAfter(n *node) []*node {
 	i := slices.Index(c.nodes, n)
 	return slices.Concat(c.nodes[i+1:], c.nodes[:i])
+}
+
+// closeIdleAfter closes a node's idle connections if they are probably no better than one that has failed.
+func (c *cluster) closeIdleAfter(n *node, failure error) {
+	if rejected, ok := errors.AsType[*mismatch](failure); !ok || !rejected.isAdditional {
+		c.closeIdle(n)
+	}
 }
 
 func (c *cluster) closeIdle(nodes ...*node) {

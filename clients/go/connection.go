@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
-	"weak"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
@@ -17,6 +16,8 @@ const (
 	defaultDialTimeout = 2 * time.Second
 	// defaultSocketTimeout exceeds the ten seconds for which a node waits for an election.
 	defaultSocketTimeout = 12 * time.Second
+	// workingPeriod is the time after a reply for which a connection counts as working. It exceeds a consumer's poll.
+	workingPeriod = pollBlock + 2*time.Second
 )
 
 // A command is a command's name and arguments.
@@ -39,7 +40,10 @@ type socket struct {
 	closed atomic.Bool
 	ready  atomic.Bool // whether the handshake is complete, before which no request is sent
 	multi  multiGuard
-	origin weak.Pointer[redis.Client] // the client of New, whose hooks see the requests
+	node   *node
+
+	greeting  atomic.Pointer[greeting] // nil until the network connection has got a reply to HELLO
+	repliedAt atomic.Pointer[time.Time]
 
 	limiter *socketLimiter // nil if the application has no limiter
 
@@ -52,7 +56,7 @@ type socket struct {
 
 // newSocket returns a socket that connects on first use, and whose commands block for at most the given time.
 func newSocket(n *node, block time.Duration, gate *handshakeGate) *socket {
-	s := &socket{gate: gate, origin: n.origin}
+	s := &socket{node: n, gate: gate}
 	s.lifetime, s.end = context.WithCancel(context.Background())
 	settings := &n.settings
 	options := socketOptions(settings)
@@ -64,6 +68,7 @@ func newSocket(n *node, block time.Duration, gate *handshakeGate) *socket {
 
 	options.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
 		s.ready.Store(false)
+		s.greeting.Store(nil)
 		ctx, cancel := withEndOf(ctx, s.lifetime) // go-redis dials in a goroutine that outlives the request
 		defer cancel()
 		conn, err := n.dial(ctx, network, address)
@@ -72,23 +77,54 @@ func newSocket(n *node, block time.Duration, gate *handshakeGate) *socket {
 		}
 		return conn, nil
 	}
-	options.OnConnect = func(ctx context.Context, conn *redis.Conn) error {
-		if settings.OnConnect != nil {
-			if err := settings.OnConnect(ctx, conn); err != nil {
-				return err
-			}
-		}
-		if err := checkServerVersion(ctx, conn); err != nil {
+	options.OnConnect = s.completeHandshake
+	s.client = redis.NewClient(options)
+	s.client.AddHook(greetingHook{func(g greeting) { s.greeting.Store(&g) }})
+	n.sockets.Store(s, nil)
+	return s
+}
+
+// completeHandshake runs on each network connection before its first request, also if go-redis has reconnected.
+func (s *socket) completeHandshake(ctx context.Context, conn *redis.Conn) error {
+	steps := []func(context.Context, *redis.Conn) error{s.checkStore, s.runOnConnect}
+	if s.greeting.Load() == nil { // HELLO has failed, and may need a login by the application's OnConnect
+		slices.Reverse(steps)
+	}
+	for _, step := range steps {
+		if err := step(ctx, conn); err != nil {
 			return err
 		}
-		s.multi = multiGuard{}
-		s.ready.Store(true)
-		s.leaveGate(nil)
+	}
+	if err := checkServerVersion(ctx, conn); err != nil {
+		return err
+	}
+	s.multi = multiGuard{}
+	s.ready.Store(true)
+	s.leaveGate(nil)
+	return nil
+}
+
+func (s *socket) runOnConnect(ctx context.Context, conn *redis.Conn) error {
+	if s.node.settings.OnConnect == nil {
 		return nil
 	}
-	s.client = redis.NewClient(options)
-	s.client.AddHook(greetingHook{n.greeted})
-	return s
+	return s.node.settings.OnConnect(ctx, conn)
+}
+
+func (s *socket) checkStore(ctx context.Context, conn *redis.Conn) error {
+	g := s.greeting.Load()
+	if g == nil {
+		requested, err := requestGreeting(ctx, conn.Pipeline())
+		if err != nil {
+			return err
+		}
+		g = &requested
+	}
+	if rejected := s.node.cluster.admit(s.node, *g); rejected != nil {
+		rejected.isAdditional = s.repliedAt.Load() == nil
+		return rejected
+	}
+	return nil
 }
 
 // A failedConn reports the error of a dial on first use. If the dial itself failed, go-redis would log each probe of an
@@ -161,11 +197,17 @@ func (s *socket) roundTrip(ctx context.Context, commands []command) ([]any, erro
 		s.limiter.begin(ctx)
 	}
 	stop := context.AfterFunc(ctx, s.close)
-	replies, err := pipeline(ctx, hookedPipeline(s.origin.Value(), s.client), commands)
+	replies, err := pipeline(ctx, hookedPipeline(s.node.origin.Value(), s.client), commands)
 	if !stop() {
 		s.close() // the interruption may not have run yet, and must not hit the next request
 	}
-	if lost, ok := err.(*connectionError); ok {
+	if reply, ok := err.(*Error); ok && !s.ready.Load() && !isRetryable(reply) {
+		s.close()
+		return nil, s.node.cluster.refused(s.node, reply)
+	}
+	if lost, ok := err.(*connectionError); !ok {
+		s.repliedAt.Store(new(time.Now()))
+	} else {
 		lost.sent = s.ready.Load()
 		if s.isClosed() {
 			lost.cause = errors.New("no reply from " + s.client.Options().Addr)
@@ -189,7 +231,14 @@ func (s *socket) close() {
 	if !s.closed.Swap(true) {
 		_ = s.client.Close() // nothing depends on a clean disconnect
 		s.end()
+		s.node.sockets.Delete(s)
 	}
+}
+
+// isWorking reports whether the socket has recently got a reply from the client's store.
+func (s *socket) isWorking() bool {
+	last := s.repliedAt.Load()
+	return s.ready.Load() && last != nil && time.Since(*last) < workingPeriod
 }
 
 func (s *socket) isClosed() bool { return s.closed.Load() }
@@ -232,8 +281,8 @@ func ranOutsideTransaction(results []*redis.Cmd) bool {
 }
 
 func convertError(err error) error {
-	if tooOld, ok := errors.AsType[*Error](err); ok { // from the handshake
-		return tooOld
+	if refusal, ok := errors.AsType[*Error](err); ok { // from the handshake
+		return refusal
 	}
 	if reply, ok := errors.AsType[redis.Error](err); ok {
 		return parseError(reply.Error())

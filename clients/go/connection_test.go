@@ -198,7 +198,7 @@ func TestSocketTimeoutMovesToTheNextURL(t *testing.T) {
 	store := must(Connect("redis://"+silent.address+"?read_timeout=50ms", "redis://"+working.address))
 	defer store.Close()
 	must(store.Append(t.Context(), "a", Any, added))
-	equal(t, working.connections.Load(), 1)
+	equal(t, working.connections.Load(), 2) // for the choice of the store, and for the append
 	equal(t, store.cluster.nodes[0].avoidUntil.IsZero(), false)
 }
 

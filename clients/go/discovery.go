@@ -90,12 +90,9 @@ func (s *Store) probe(nodes []*node) {
 		}
 		s.inBackground(func() {
 			defer s.cluster.endProbe(n)
-			replies, err := s.ask(n, command{"HELLO"})
-			if err == nil {
-				s.cluster.verified(n, greetingOf(replies[0]))
-			} else if !s.isClosed() { // other stores may share the cluster
-				s.cluster.unreachable(n)
-			}
+			ctx, cancel := context.WithTimeout(s.lifetime, probeTimeout)
+			defer cancel()
+			s.greet(ctx, n)
 		})
 	}
 }
@@ -103,7 +100,9 @@ func (s *Store) probe(nodes []*node) {
 // readTopology fails also if the user may not run INFO. HELLO shares the connection with INFO, because a load balancer
 // leads each connection to another node.
 func (s *Store) readTopology(source *node) (topology, bool) {
-	replies, err := s.ask(source, command{"HELLO"}, command{"INFO", "cluster"})
+	ctx, cancel := context.WithTimeout(s.lifetime, probeTimeout)
+	defer cancel()
+	replies, err := s.ask(ctx, source, command{"HELLO"}, command{"INFO", "cluster"})
 	if err != nil {
 		return topology{}, false
 	}
@@ -113,13 +112,11 @@ func (s *Store) readTopology(source *node) (topology, bool) {
 }
 
 // ask makes one attempt on a connection of the pool. It needs no slot, because the requests to a silent node hold them.
-func (s *Store) ask(n *node, commands ...command) ([]any, error) {
+func (s *Store) ask(ctx context.Context, n *node, commands ...command) ([]any, error) {
 	if s.isClosed() {
 		return nil, ErrClosed
 	}
-	ctx, cancel := context.WithTimeout(forDiscovery(s.lifetime), probeTimeout)
-	defer cancel()
 	conn := s.cluster.take(n)
 	defer s.put(n, conn)
-	return conn.roundTrip(ctx, commands)
+	return conn.roundTrip(forDiscovery(ctx), commands)
 }

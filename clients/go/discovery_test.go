@@ -122,10 +122,12 @@ func TestClusterThatFormsLaterIsDiscovered(t *testing.T) {
 		}
 		return unjoined.node(0)(words)
 	})
+	go func() {
+		eventually(t, func() bool { return follower.count("HELLO") > 1 })
+		equal(t, leader.count("")+follower.count("EAPPEND"), 0)
+		hasJoined.Store(true)
+	}()
 	store := connectTo(t, Options{}, follower)
-	appendUntil(t, store, func() bool { return follower.count("INFO cluster") > 1 })
-	equal(t, leader.count(""), 0)
-	hasJoined.Store(true)
 	awaitRouting(t, store, leader)
 }
 

@@ -192,8 +192,11 @@ func eventually(t *testing.T, condition func() bool) {
 	}
 }
 
-// skipInterval makes the next refresh due.
+// skipInterval makes the next refresh and the next review due.
 func skipInterval(store *Store) {
+	store.cluster.mu.Lock()
+	store.cluster.surveyedAt = time.Now().Add(-reviewInterval)
+	store.cluster.mu.Unlock()
 	store.cluster.refreshes.mu.Lock()
 	defer store.cluster.refreshes.mu.Unlock()
 	store.cluster.refreshes.last = time.Time{}

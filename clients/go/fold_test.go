@@ -81,10 +81,10 @@ func (c interceptedConnection) roundTrip(ctx context.Context, commands []command
 
 // intercepted returns a fixture with the same streams and another store.
 func (f fixture) intercepted(t *testing.T, intercept interceptor) fixture {
-	direct := newNode(*must(redis.ParseURL(f.url)))
-	f.Store = newStore(newCluster(1, &node{open: func(block time.Duration) connection {
-		return interceptedConnection{direct.open(block), intercept}
-	}}))
+	n := newNode(*must(redis.ParseURL(f.url)))
+	open := n.open
+	n.open = func(block time.Duration) connection { return interceptedConnection{open(block), intercept} }
+	f.Store = newStore(newCluster(1, n))
 	t.Cleanup(func() { f.Close() })
 	return f
 }

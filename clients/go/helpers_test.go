@@ -102,7 +102,9 @@ func scriptedStore(scripts ...script) *Store {
 	for _, each := range scripts {
 		nodes = append(nodes, &node{open: func(time.Duration) connection { return &scriptedConnection{script: each} }})
 	}
-	return newStore(newCluster(1, nodes...))
+	c := newCluster(1, nodes...)
+	c.choice.moveTo(lineage{}) // scripts have no handshake
+	return newStore(c)
 }
 
 type scriptedConnection struct {

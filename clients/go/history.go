@@ -105,7 +105,7 @@ func (s *Store) updateInSteps(ctx context.Context, pending []*history, afterPage
 		}
 
 		if mustWait {
-			r = unrouted
+			r.viaCurrent = true
 			if err := backOff(ctx, waits, errLagging); err != nil {
 				return &RetryTimeoutError{cause: err}
 			}

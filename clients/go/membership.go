@@ -5,40 +5,30 @@ import (
 	"slices"
 )
 
-// greeted records a node's reply to HELLO. The listed addresses decide which cluster the store uses: if they lead to
-// another cluster, as after a restore, the store forgets the former cluster, even if its nodes still answer.
+// greeted records the reply to HELLO from a node of the client's store. The caller holds c.mu.
 func (c *cluster) greeted(n *node, g greeting) {
-	defer c.dropRetired()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if g.isNode && g.clusterID == "" {
-		c.isCluster.Store(true) // a later probe learns the id
-		n.isVerified = false
-		c.updateTargets()
-		return
-	}
 	before := n.greeting
-	n.greeting = g
+	n.greeting, n.hasLedToStore, n.failure = g, true, nil
 	if g.isNode && before.clusterID == g.clusterID && before.index != g.index && !n.isBalanced {
 		n.isBalanced = true
 		c.refreshes.hasten()
 	}
-	isAuthority := n == c.current || (!c.current.isListed() && before.clusterID == c.clusterID)
-	if n.isListed() && isAuthority && g.clusterID != c.clusterID {
-		c.switchCluster(n)
+	if n.isListed() && g.clusterID != c.clusterID {
+		c.forgetTopology(n, g)
 	}
 	c.updateTargets()
 }
 
-// switchCluster starts anew with the server at a listed address. The caller holds c.mu.
-func (c *cluster) switchCluster(listed *node) {
+// forgetTopology starts anew with the server at a listed address. The caller holds c.mu.
+func (c *cluster) forgetTopology(listed *node, g greeting) {
 	for _, n := range c.nodes {
 		n.isRetired = !n.isListed()
 	}
-	c.current, c.clusterID, c.reported = listed, listed.greeting.clusterID, nil
-	c.leaders = slices.Repeat([]int{noLeader}, listed.greeting.partitions)
-	c.isCluster.Store(listed.greeting.isNode)
+	c.current, c.clusterID, c.reported = listed, g.clusterID, nil
+	c.leaders = slices.Repeat([]int{noLeader}, g.partitions)
+	c.isCluster.Store(g.isNode)
 	c.partitions.Store(int64(len(c.leaders)))
+	c.updateTargets()
 	c.refreshes.hasten()
 }
 
@@ -132,20 +122,20 @@ func (c *cluster) endProbe(n *node) {
 	n.isProbing = false
 }
 
-// verified records the reply to a probe.
-func (c *cluster) verified(n *node, g greeting) {
-	c.greeted(n, g)
+// verified records that a node of the client's store has answered a probe.
+func (c *cluster) verified(n *node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n.isVerified = g.clusterID != ""
+	n.isVerified = n.greeting.isNode
 	c.updateTargets()
 }
 
 // unreachable records a failed probe. A listed node stays current, because its own timeouts apply.
-func (c *cluster) unreachable(n *node) {
-	c.closeIdle(n)
+func (c *cluster) unreachable(n *node, err error) {
+	c.closeIdleAfter(n, err)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	n.failure = err
 	c.withdraw(n)
 	if !n.isListed() {
 		c.leave(n)

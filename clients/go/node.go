@@ -1,8 +1,10 @@
 package sierradb
 
 import (
+	"cmp"
 	"context"
 	"net"
+	"sync"
 	"time"
 	"weak"
 
@@ -17,23 +19,27 @@ type node struct {
 	identity *identity                  // what a discovered node must prove; nil for a listed node
 
 	// Set by the cluster.
-	slots   chan struct{} // has an element for each pooled connection in use
-	greeted func(greeting)
+	cluster *cluster
+	slots   *slotPool
+
+	sockets sync.Map // has a key for each open *socket
 
 	// Guarded by cluster.mu.
-	idle         []connection
-	silence      time.Duration // for how long abandoned requests have waited since the last reply
-	countedUntil time.Time     // the last reply or abandoned request
-	avoidUntil   time.Time
-	greeting     greeting // the last one
-	isBalanced   bool     // whether the address has led to different nodes
-	isProbing    bool
-	isVerified   bool // whether the node has answered the last probe, and has not failed since
-	isRetired    bool // whether the cluster has dropped this discovered node
+	idle          []connection
+	silence       time.Duration // for how long abandoned requests have waited since the last reply
+	countedUntil  time.Time     // the last reply or abandoned request
+	avoidUntil    time.Time
+	greeting      greeting // the last one from the client's store
+	failure       error    // of the last contact, unless it has reached the client's store
+	hasLedToStore bool
+	isBalanced    bool // whether the address has led to different nodes
+	isProbing     bool
+	isVerified    bool // whether the node has answered the last probe, and has not failed since
+	isRetired     bool // whether the cluster has dropped this discovered node
 }
 
 func newNode(settings redis.Options) *node {
-	n := &node{settings: settings, greeted: func(greeting) {}}
+	n := &node{settings: settings}
 	gate := newHandshakeGate()
 	n.open = func(block time.Duration) connection { return newSocket(n, block, gate) }
 	return n
@@ -63,16 +69,20 @@ func (n *node) isListed() bool { return n.identity == nil }
 
 func (n *node) usesTLS() bool { return n.settings.TLSConfig != nil }
 
-func (n *node) acquireSlot(ctx context.Context) error {
-	select {
-	case n.slots <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return &connectionError{cause: ctx.Err()}
+func (n *node) address() string { return cmp.Or(n.settings.Addr, "the Redis client") }
+
+func (n *node) openSockets() []*socket {
+	var sockets []*socket
+	for s := range n.sockets.Range {
+		sockets = append(sockets, s.(*socket))
 	}
+	return sockets
 }
 
-func (n *node) releaseSlot() { <-n.slots }
+// acquireSlot waits until a request may use a connection of the node's pool.
+func (n *node) acquireSlot(ctx context.Context, r route) (slotRelease, error) {
+	return n.slots.acquire(ctx, func() string { return r.lane(int(n.cluster.partitions.Load())) })
+}
 
 // dial opens a network connection. A discovered node must prove its identity before go-redis gets the connection.
 func (n *node) dial(ctx context.Context, network, address string) (net.Conn, error) {

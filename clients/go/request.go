@@ -22,7 +22,7 @@ func (s *Store) query(ctx context.Context, commands ...command) ([]any, error) {
 func (s *Store) queryAt(ctx context.Context, r route, commands ...command) ([]any, error) {
 	return retryRead(ctx, func() ([]any, error) {
 		replies, err := s.sendRouted(ctx, r, commands)
-		r = unrouted
+		r.viaCurrent = true
 		return replies, err
 	})
 }
@@ -54,7 +54,7 @@ func (s *Store) write(ctx context.Context, r route, commands ...command) (any, e
 func (s *Store) resumeWrite(ctx context.Context, r route, mayBeStored bool, commands []command) (any, error) {
 	for attempt := 0; ; attempt++ {
 		replies, err := s.sendRouted(ctx, r, commands)
-		r = unrouted
+		r.viaCurrent = true
 		if err == nil {
 			return replies[len(replies)-1], nil
 		}
@@ -100,24 +100,25 @@ func sleep(ctx context.Context, duration time.Duration) bool {
 }
 
 // sendToCurrent makes one attempt at the current node.
-func (s *Store) sendToCurrent(ctx context.Context, commands []command) ([]any, error) {
+func (s *Store) sendToCurrent(ctx context.Context, r route, commands []command) ([]any, error) {
 	for {
 		n := s.cluster.currentNode()
-		if err := n.acquireSlot(ctx); err != nil {
+		release, err := n.acquireSlot(ctx, r)
+		if err != nil {
 			return nil, err
 		}
-		if n == s.cluster.currentNode() { // the node may have failed during the wait
-			defer n.releaseSlot()
-			return s.sendPooled(ctx, n, commands)
+		if s.cluster.mayStillUse(n) { // the node may have failed during the wait
+			return s.sendPooled(ctx, n, release, commands)
 		}
-		n.releaseSlot()
+		release(false)
 	}
 }
 
-// sendPooled makes one attempt on a connection of a node's pool. The caller holds a slot of the node.
-func (s *Store) sendPooled(ctx context.Context, n *node, commands []command) ([]any, error) {
+// sendPooled makes one attempt on a connection of a node's pool, and then releases the caller's slot.
+func (s *Store) sendPooled(ctx context.Context, n *node, release slotRelease, commands []command) (replies []any, err error) {
+	defer func() { release(!isRetryable(err)) }()
 	conn := s.cluster.take(n)
-	replies, err := s.send(ctx, n, conn, commands)
+	replies, err = s.send(ctx, n, conn, commands)
 	s.put(n, conn)
 	return replies, err
 }
@@ -196,7 +197,10 @@ type session struct {
 
 // send makes one attempt.
 func (s *session) send(ctx context.Context, words command) ([]any, error) {
-	if s.conn != nil && s.store.cluster.avoids(s.node) {
+	if err := s.store.awaitStore(ctx); err != nil {
+		return nil, err
+	}
+	if s.conn != nil && (s.conn.isClosed() || s.store.cluster.avoids(s.node)) {
 		s.close()
 	}
 	if s.conn == nil {
@@ -211,7 +215,7 @@ func (s *session) send(ctx context.Context, words command) ([]any, error) {
 	if isRetryable(err) || s.conn.isClosed() {
 		s.close()
 	}
-	return replies, err
+	return replies, s.store.cluster.explain(err)
 }
 
 func (s *session) close() {

@@ -3,6 +3,8 @@ package sierradb
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"example.invalid/owner/sierradb.git/clients/go/internal/keys"
@@ -17,57 +19,74 @@ const (
 
 var errLeaderFailed = errors.New("the leader has failed")
 
-// A route names the partition of a request, by a partition key or by the name from which the key derives. A route is
-// only a hint, because any node answers any request.
+// A route names the partitions of a request, by a partition key or by streams with their default keys. A route is only a
+// hint, because any node answers any request.
 //
 // Routing cannot reorder a caller's requests, because each call waits for its reply.
-type route struct{ name, key string }
+type route struct {
+	key        string
+	streams    []string
+	viaCurrent bool // whether the request goes to the current node, even if the leader is known
+}
 
-// unrouted leads to the current node.
+// unrouted is for a request that concerns no particular partition.
 var unrouted route
 
 func routeToKey(key string) route { return route{key: key} }
 
-// routeToStreams returns a route only if the streams share their default key.
-func routeToStreams(streams ...string) route {
-	var shared route
-	for i, stream := range streams {
-		own := route{name: keys.Name(stream)}
-		if i > 0 && own != shared {
-			return unrouted
-		}
-		shared = own
-	}
-	return shared
+func routeToStreams(streams ...string) route { return route{streams: streams} }
+
+// hasOneKey reports whether the request has a single leader.
+func (r route) hasOneKey() bool {
+	hasOtherKey := func(stream string) bool { return keys.Name(stream) != keys.Name(r.streams[0]) }
+	return r.key != "" || (len(r.streams) > 0 && !slices.ContainsFunc(r.streams, hasOtherKey))
 }
 
+// partition needs a route that has one key.
 func (r route) partition(count int) int {
 	if r.key != "" {
 		return keys.Partition(r.key, count)
 	}
-	return keys.Partition(keys.OfName(r.name), count)
+	return keys.Partition(keys.OfName(keys.Name(r.streams[0])), count)
+}
+
+// lane names the set of partitions for which a request may have to wait. It returns "" for a single server.
+func (r route) lane(count int) string {
+	if count == 0 {
+		return ""
+	}
+	partitions := mapSlice(r.streams, func(stream string) int { return routeToStreams(stream).partition(count) })
+	if r.key != "" {
+		partitions = []int{r.partition(count)}
+	}
+	slices.Sort(partitions)
+	return fmt.Sprint(slices.Compact(partitions))
 }
 
 // sendRouted makes one attempt at the partition's leader, or else at the current node.
-func (s *Store) sendRouted(ctx context.Context, r route, commands []command) ([]any, error) {
+func (s *Store) sendRouted(ctx context.Context, r route, commands []command) (replies []any, err error) {
+	defer func() { err = s.cluster.explain(err) }()
+	if err := s.awaitStore(ctx); err != nil {
+		return nil, err
+	}
 	leader, partition := s.cluster.leaderOf(r)
 	if leader == nil {
-		return s.sendToCurrent(ctx, commands)
+		return s.sendToCurrent(ctx, r, commands)
 	}
-	replies, err := s.sendToLeader(ctx, leader, commands)
+	replies, err = s.sendToLeader(ctx, leader, r, commands)
 	isDenied := isAccessDenied(err) // each node can have its own users
 	if isDenied || (isRetryable(err) && ctx.Err() == nil) {
 		s.cluster.noteLeader(partition, noLeader)
 	}
 	if isDenied {
-		return s.sendToCurrent(ctx, commands)
+		return s.sendToCurrent(ctx, r, commands)
 	}
 	return replies, err
 }
 
 // sendToLeader gives up long before the socket timeout if the node is frozen or cut off, but waits for a busy node.
 // It leaves half of the caller's time for another node.
-func (s *Store) sendToLeader(ctx context.Context, leader *node, commands []command) ([]any, error) {
+func (s *Store) sendToLeader(ctx context.Context, leader *node, r route, commands []command) ([]any, error) {
 	ctx, giveUp := withHalfOfTheTime(ctx)
 	defer giveUp()
 	watch := time.AfterFunc(slowRequest, func() {
@@ -80,26 +99,27 @@ func (s *Store) sendToLeader(ctx context.Context, leader *node, commands []comma
 	})
 	defer watch.Stop()
 
-	if err := leader.acquireSlot(ctx); err != nil {
+	release, err := leader.acquireSlot(ctx, r)
+	if err != nil {
 		return nil, err
 	}
-	defer leader.releaseSlot()
 	if !s.cluster.mayWaitFor(leader) {
+		release(false)
 		return nil, &connectionError{cause: errLeaderFailed}
 	}
-	return s.sendPooled(ctx, leader, commands)
+	return s.sendPooled(ctx, leader, release, commands)
 }
 
 // leaderOf returns nil if a request should go to the current node.
 func (c *cluster) leaderOf(r route) (leader *node, partition int) {
 	count := int(c.partitions.Load())
-	if count == 0 || r == unrouted {
+	if count == 0 || r.viaCurrent || !r.hasOneKey() {
 		return nil, 0
 	}
 	partition = r.partition(count)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if partition >= len(c.leaders) || c.current.greeting.clusterID != c.clusterID {
+	if partition >= len(c.leaders) {
 		return nil, 0
 	}
 	leader = c.targets[c.leaders[partition]]

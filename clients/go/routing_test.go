@@ -36,7 +36,8 @@ func withScriptedCluster(t *testing.T, test func(*testing.T, *scriptedCluster)) 
 		c.Store = scriptedStore(c.node(0), c.node(1), c.node(2))
 		defer c.Close()
 		c.cluster.discovers = true
-		c.cluster.greeted(c.cluster.current, greetingFrom(0))
+		c.cluster.choice.own = &lineage{clusterID: "ours"}
+		c.cluster.admit(c.cluster.current, greetingFrom(0))
 		c.refreshIfDue()
 		synctest.Wait()
 		test(t, c)
@@ -169,13 +170,13 @@ func TestFrozenLeaderIsLeftBeforeTheSocketTimeout(t *testing.T) {
 		c.isFrozen[1] = true
 		start := time.Now()
 		var calls sync.WaitGroup
-		for range 3 { // two of them wait for the pool
+		for range 3 { // one of them gets the lane, and one waits for the pool
 			calls.Go(func() { c.append(t, time.Minute) })
 		}
 		calls.Wait()
 		equal(t, time.Since(start) < 4*time.Second, true)
 		c.append(t, time.Millisecond)
-		equal(t, c.requests, []string{"1 EAPPEND", "0 EAPPEND", "0 EAPPEND", "0 EAPPEND", "0 EAPPEND"})
+		equal(t, c.requests, []string{"1 EAPPEND", "1 EAPPEND", "0 EAPPEND", "0 EAPPEND", "0 EAPPEND", "0 EAPPEND"})
 	})
 }
 

@@ -30,7 +30,7 @@ type Store struct {
 
 // Connect returns a store for one or more nodes of a cluster. The store connects on first use, and moves to the next
 // node after an error or silence. In a cluster, it discovers the other nodes, and sends appends and reads to the leader
-// of their partition.
+// of their partition. It takes the store to which most of the URLs lead, and never moves to an unrelated one.
 //
 // A URL has the form redis://user:password@host:port, or rediss:// for TLS. It accepts the parameters of
 // [redis.ParseURL], such as pool_size and read_timeout.

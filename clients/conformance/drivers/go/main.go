@@ -29,6 +29,7 @@ type call struct {
 var exporter = tracetest.NewInMemoryExporter()
 
 var operations = map[string]func(call, context.Context) error{
+	"connect": call.connect,
 	"append":  call.append,
 	"read":    call.read,
 	"erase":   call.erase,
@@ -68,7 +69,7 @@ func main() {
 }
 
 func (c call) serve() []byte {
-	if err := operations[c.Operation](c, context.Background()); err != nil {
+	if err := c.run(context.Background()); err != nil {
 		c.result["error"] = kindOf(err)
 		c.result["message"] = err.Error()
 	}

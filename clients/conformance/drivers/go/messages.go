@@ -14,6 +14,10 @@ type request struct {
 	ID        int
 	Operation string
 
+	Client        string
+	Addresses     []string
+	TimeoutMillis int
+
 	Stream       string
 	Events       []eventFields
 	Expected     *int64
