@@ -38,7 +38,7 @@ public record StoreIdentity(String id, List<String> ancestors, String clusterId)
 
     /** Compares the ids, or the cluster ids if either store reports no id. */
     public boolean isSameAs(StoreIdentity other) {
-        return hasId() && other.hasId() ? id.equals(other.id) : clusterId.equals(other.clusterId);
+        return (hasId() && other.hasId()) ? id.equals(other.id) : clusterId.equals(other.clusterId);
     }
 
     /** Returns true if this store has an origin in common with another, and is not its ancestor. */

@@ -103,7 +103,7 @@ final class StoreChoice {
         if (store.isSameAs(own) || left.stream().anyMatch(store::isSameAs)) {
             return false;
         }
-        return store.hasId() && own.hasId()
+        return (store.hasId() && own.hasId())
                 ? store.isSuccessorOf(own)
                 : ownAddresses.contains(address);
     }

@@ -20,15 +20,17 @@ final class LeaderlessPartitionsTest {
     private static final int PARTITIONS = 1024;
     private static final int WAITING = 200;
     private static final String HELLO =
-            "%4\r\n"
-                    + "+num_partitions\r\n"
-                    + ":1024\r\n"
-                    + "+node\r\n"
-                    + ":0\r\n"
-                    + "+cluster_id\r\n"
-                    + "+c\r\n"
-                    + "+reads\r\n"
-                    + "+current\r\n";
+            """
+            %4\r
+            +num_partitions\r
+            :1024\r
+            +node\r
+            :0\r
+            +cluster_id\r
+            +c\r
+            +reads\r
+            +current\r
+            """;
 
     private final CompletableFuture<Void> quorum = new CompletableFuture<>();
 
