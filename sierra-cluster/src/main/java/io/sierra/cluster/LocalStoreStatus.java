@@ -22,6 +22,7 @@ import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.healing.HealingStatus;
 import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.resources.BulkWritePolicy;
 import io.sierra.storage.resources.ReplicaCopyProgress;
 import io.sierra.storage.write.BackPressureCounts;
 import java.io.IOException;
@@ -93,6 +94,16 @@ record LocalStoreStatus(
     @Override
     public ReplicaCopyProgress.Reading replicaCopyProgress() {
         return store.diskSpaceGate().replicaCopyProgress().read();
+    }
+
+    @Override
+    public boolean isDiskFull() {
+        return store.buckets().stream()
+                        .anyMatch(bucket ->
+                                bucket.state() instanceof Bucket.Open open
+                                        && open.store().readOnlyReason() != null)
+                || store.diskSpaceGate().decide(/* lengthBytes= */ 0)
+                        == BulkWritePolicy.Decision.FULL;
     }
 
     @Override

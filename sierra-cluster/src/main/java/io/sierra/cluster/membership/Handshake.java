@@ -87,7 +87,7 @@ public record Handshake(
      * @param isFull whether the node rejects appends for lack of disk space
      */
     public record Room(long usableBytes, long totalBytes, boolean isFull) {
-        private static final int MAX_USED_PERCENT = 85;
+        public static final int MAX_USED_PERCENT = 85;
 
         /** Returns true if the disk is over 85% full, so that new replicas should go elsewhere. */
         public boolean isLow() {

@@ -53,6 +53,9 @@ public interface StoreStatus {
     /** Returns how fast this node receives history from other nodes, and why it pauses. */
     ReplicaCopyProgress.Reading replicaCopyProgress();
 
+    /** Returns true if the disk has no space for more history, whether or not any has been sent. */
+    boolean isDiskFull();
+
     /** Returns the progress of erasures on this node, without contacting other nodes. */
     EraseStatus eraseStatus();
 

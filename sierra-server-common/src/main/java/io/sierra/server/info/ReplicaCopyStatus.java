@@ -2,6 +2,7 @@ package io.sierra.server.info;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ClusterStatus.Partition;
@@ -65,9 +66,21 @@ public record ReplicaCopyStatus(
         }
         boolean lacksReplicas =
                 joining.stream().anyMatch(it -> it.voters().size() < cluster.replicationFactor());
+        // The leaders may send nothing to a node without space, which then never declines a write.
+        ArchiveStatus archive = node.storeStatus().archiveStatus();
+        if (node.storeStatus().isDiskFull()) {
+            return Optional.of(withoutSpace(entries, "full", archive));
+        }
+        if (!lacksReplicas && isPassedOver(cluster)) {
+            return Optional.of(
+                    withoutSpace(
+                            entries,
+                            "over %d%% full".formatted(Handshake.Room.MAX_USED_PERCENT),
+                            archive));
+        }
         return Optional.of(
                 switch (reading.decision()) {
-                    case FULL -> withoutSpace(entries, node.storeStatus().archiveStatus());
+                    case FULL -> withoutSpace(entries, "full", archive);
                     case WAIT ->
                             waiting(
                                     entries,
@@ -78,6 +91,13 @@ public record ReplicaCopyStatus(
                                     ? progressing("running", entries, reading, "")
                                     : idle(entries, lacksReplicas);
                 });
+    }
+
+    /** Returns true if partitions stay on their current nodes, because this disk is nearly full. */
+    private static boolean isPassedOver(ClusterStatus cluster) {
+        return new ClusterHealth(cluster)
+                .targetNodesLowOnDiskSpace().stream()
+                        .anyMatch(member -> member.index() == cluster.nodeIndex());
     }
 
     /** A clone counts bytes, so the remaining entries are an estimate. */
@@ -114,8 +134,11 @@ public record ReplicaCopyStatus(
                 : stopped(NO_PROGRESS, entries, reason + ": " + compressionProblem);
     }
 
-    private static ReplicaCopyStatus withoutSpace(long entries, ArchiveStatus archive) {
-        String reason = "the copy cannot finish, because the disk is full: enlarge the volume";
+    private static ReplicaCopyStatus withoutSpace(
+            long entries, String howFull, ArchiveStatus archive) {
+        String reason =
+                "the copy cannot finish, because the disk is %s: enlarge the volume"
+                        .formatted(howFull);
         if (!archive.problem().isEmpty()) {
             return stopped(
                     COLD_STORAGE_FAILING,

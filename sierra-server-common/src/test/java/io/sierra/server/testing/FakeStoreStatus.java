@@ -87,6 +87,11 @@ public final class FakeStoreStatus implements StoreStatus {
     }
 
     @Override
+    public boolean isDiskFull() {
+        return false;
+    }
+
+    @Override
     public EraseStatus eraseStatus() {
         return EraseStatus.NOTHING;
     }
