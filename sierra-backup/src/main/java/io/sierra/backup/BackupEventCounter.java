@@ -2,6 +2,7 @@ package io.sierra.backup;
 
 import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentCheckpoint.Position;
@@ -92,7 +93,9 @@ public final class BackupEventCounter {
                 target.walkFramesAllowingTruncation(copy, backup.segmentIdOf(copy))) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
-                if (frame.isSequenceJump()) {
+                // An accepted loss may include a jump.
+                if (frame.kind() == FrameKind.LOST
+                        && SequenceJump.fitsIn(frame.endSequence() - frame.firstSequence())) {
                     lengths.put(
                             List.of((long) frame.partitionId(), frame.firstSequence()),
                             frame.endSequence() - frame.firstSequence());

@@ -67,7 +67,7 @@ public final class BackupPositions implements BackupEventSink.Appender {
     @Override
     public void addLostRange(
             int partitionId, long endSequence, List<LostEntries.Versions> versions) {
-        if (SequenceJump.isJumpMarker(endSequenceOf(partitionId), endSequence, versions)) {
+        if (SequenceJump.fitsIn(endSequence - endSequenceOf(partitionId))) {
             jumped += endSequence - endSequenceOf(partitionId);
         }
         ends.put(partitionId, endSequence);

@@ -132,6 +132,15 @@ public final class EventBackup {
             return Optional.empty();
         }
 
+        /**
+         * Returns the time before which a deadline must have been set to be held, or 0 after the
+         * release. Empty if unknown, or if the store was not restored. The last cut has all appends
+         * that precede this state.
+         */
+        default OptionalLong deadlineHoldMillis() {
+            return OptionalLong.empty();
+        }
+
         /** Identifies the last accepted loss, as of the last cut. */
         default Optional<UUID> lastAcceptedLossId() {
             return Optional.empty();
@@ -597,7 +606,7 @@ public final class EventBackup {
         }
         if (end >= 0) {
             throw target.divergedError(
-                    "partition %d has %d events, but the last backup has %d"
+                    "partition %d ends before sequence %d, but the last backup ends before %d"
                             .formatted(partitionId, end, previousEnd));
         }
         lagging.putIfAbsent(

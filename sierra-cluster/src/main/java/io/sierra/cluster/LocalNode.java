@@ -271,7 +271,7 @@ public final class LocalNode implements Node {
     @Override
     public RestoreState restoreState() {
         RestoreState state = store.restoreState().state();
-        return cluster == null && state.awaitsReplicas() ? state.withReplicaWaitEnded() : state;
+        return cluster == null ? state.withReplicaWaitEnded() : state;
     }
 
     @Override

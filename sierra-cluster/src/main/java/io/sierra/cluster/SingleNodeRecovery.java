@@ -18,6 +18,7 @@ import io.sierra.storage.meta.DirectoryRole;
 import io.sierra.storage.meta.StoreLineage;
 import io.sierra.storage.meta.StoreLineageFile;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.read.SequenceJumps;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -47,11 +48,12 @@ public final class SingleNodeRecovery implements AutoCloseable {
     /**
      * What this node stores of one partition.
      *
-     * @param events number of events known to be committed; this prefix has no gaps
+     * @param endSequence the exclusive end of the events that are known to be committed
+     * @param events the number of these sequences, without jumps
      * @param laterEntries log entries after the commit index. They may never have been
      *     acknowledged, and the cluster may have replaced or extended them
      */
-    public record Partition(int id, long events, long laterEntries) {
+    public record Partition(int id, long endSequence, long events, long laterEntries) {
         /** Returns true if the node stores any data of the partition. */
         public boolean hasLocalData() {
             return events > 0 || laterEntries > 0;
@@ -119,13 +121,29 @@ public final class SingleNodeRecovery implements AutoCloseable {
         List<Partition> partitions = new ArrayList<>();
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
             BucketStore bucket = store.bucket(store.partitioning().bucketOf(id));
+            long end = bucket.watermark(id).endSequence();
+            SequenceJumps jumps = jumpsOf(id);
             partitions.add(
                     new Partition(
                             id,
-                            bucket.watermark(id).endSequence(),
+                            jumps.skipBackward(end),
+                            jumps.countSequencesBefore(end),
                             bucket.lastLogIndex(id) - bucket.committedLogIndex(id)));
         }
         return partitions;
+    }
+
+    private SequenceJumps jumpsOf(int partitionId) {
+        try {
+            return store.reader().sequenceJumps(partitionId);
+        } catch (IOException _) {
+            return SequenceJumps.NONE; // the partition is reported as corrupt
+        }
+    }
+
+    /** Returns true if another node may have had the only copy of some restored events. */
+    public boolean isCopyingRestore() {
+        return store.restoreState().state().isCopyingRestore();
     }
 
     /**

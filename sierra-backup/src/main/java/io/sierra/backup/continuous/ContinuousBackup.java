@@ -7,6 +7,7 @@ import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupPositions;
 import io.sierra.backup.BackupTarget;
 import io.sierra.backup.BackupTargetLocation;
+import io.sierra.backup.DeadlineHolds;
 import io.sierra.backup.DeltaChain;
 import io.sierra.backup.DeltaHeader;
 import io.sierra.backup.DeltaLog;
@@ -24,6 +25,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -71,6 +73,9 @@ public final class ContinuousBackup {
 
     private boolean mayTakeOver;
     private boolean hasSeenBackups;
+
+    /** The state of the held deadlines that this object has last stored in the target. */
+    private OptionalLong storedHold = OptionalLong.empty();
 
     /** True if the next base must not reuse the files of an earlier base. */
     private boolean rereads;
@@ -233,6 +238,7 @@ public final class ContinuousBackup {
         try (DeltaWriter writer = new DeltaWriter(log, chain.lastDelta(), heads, listener)) {
             EventBackup.Cut first = Objects.requireNonNull(copier.takeNewCut());
             target.requireBackupAfterLoss(source.lastAcceptedLossId(), chain.lastDelta().baseId());
+            storeHold(history, source, /* mayRelease= */ false);
             EventBackup.Cut cut =
                     copier.copyAll(first, writer, /* skipsUnchanged= */ current.isCompared);
             DeltaHeader previous = chain.lastDelta();
@@ -265,11 +271,32 @@ public final class ContinuousBackup {
             }
         }
         tail = new Tail(current.store, chain, heads, /* isCompared= */ true);
+        storeHold(history, source, /* mayRelease= */ copier.laggingPartitions().isEmpty());
         if (chain.needsCheckpoint(
                 options.mergeThresholdBytes(current.store), clock.millis() - clockErrorMillis)) {
             writeCheckpoint(tail);
         }
         return new Point(Instant.ofEpochMilli(chain.lastDelta().millis()), heads.eventCount());
+    }
+
+    /**
+     * Updates the {@link DeadlineHolds}.
+     *
+     * @param mayRelease true if the target has all events of the source's last cut
+     */
+    private void storeHold(UUID history, EventBackup.Source source, boolean mayRelease)
+            throws IOException {
+        OptionalLong hold = source.deadlineHoldMillis();
+        if (hold.isEmpty() || hold.equals(storedHold)) {
+            return;
+        }
+        if (hold.getAsLong() > 0) {
+            new DeadlineHolds(target).add(history, hold.getAsLong());
+            storedHold = hold;
+        } else if (mayRelease) {
+            new DeadlineHolds(target).remove(history);
+            storedHold = hold;
+        }
     }
 
     /** Returns the earlier of the server's time and the local time without its jumps. */
@@ -325,6 +352,8 @@ public final class ContinuousBackup {
                             .requireNotDiverged(loaded.heads);
                 }
             }
+            storedHold = OptionalLong.empty();
+            storeHold(history, source, /* mayRelease= */ false);
             Optional<UUID> loss = source.lastAcceptedLossId();
             Backup.Result base =
                     starter.start(

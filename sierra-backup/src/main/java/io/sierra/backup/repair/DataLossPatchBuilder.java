@@ -111,6 +111,11 @@ final class DataLossPatchBuilder {
             long numbers = losses.stream().mapToLong(loss -> loss.entries.lostCount()).sum();
             header = header.withLossAcceptedAt(epochNanos, numbers);
         }
+        if (segment == lossPlan.segments.getLast()) {
+            header =
+                    header.withSkippedSequences(
+                            lossPlan.jumps.stream().mapToLong(LostEntries::lostCount).sum());
+        }
         if (header.equals(old)) {
             return Optional.empty();
         }
@@ -157,7 +162,8 @@ final class DataLossPatchBuilder {
         SegmentId id = segment.file.id();
         ReplacementFrameBuilder frames = new ReplacementFrameBuilder(id, end);
         long longest = Math.max(view.metadata().segmentSizeBytes(), segment.file.lengthBytes());
-        long availableBytes = longest - end - FrameEncoder.lengthOfEmptyFrame();
+        lossPlan.jumps.forEach(jump -> frames.addLost(jump, jump.lengthBytes()));
+        long availableBytes = longest - frames.end() - FrameEncoder.lengthOfEmptyFrame();
         availableBytes -= lossPlan.endLosses.size() * FrameEncoder.lengthOfEmptyFrame();
         for (UnrecoverableSegmentRange.Loss loss : lossPlan.endLosses) {
             loss.take(

@@ -2,6 +2,7 @@ package io.sierra.backup.repair;
 
 import io.sierra.backup.repair.UnrecoverableSegmentRange.Loss;
 import io.sierra.backup.repair.UnrecoverableSegmentRange.Segment;
+import io.sierra.backup.restore.PendingJumps;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
@@ -60,11 +61,18 @@ final class DataLossPlanner implements LogWalk.Listener {
     /** Losses of unknown size, recorded by their upper bound at the end of the log. */
     final List<Loss> endLosses = new ArrayList<>();
 
+    /**
+     * The jumps that a restore has left to this repair. They precede the {@link #endLosses}, so
+     * that a consumer which has read beyond the surviving events diverges.
+     */
+    final List<LostEntries> jumps = new ArrayList<>();
+
     final LostStreamVersionLookup lostVersions = new LostStreamVersionLookup();
 
     private final StoreFiles view;
     private final Consumer<String> problems;
     private final LogWalk walk;
+    private final PendingJumps pendingJumps;
     private final Map<CorruptRange, UnrecoverableSegmentRange> holes = new HashMap<>();
 
     /** The corrupt ranges that contained their segment's checkpoint. */
@@ -79,6 +87,7 @@ final class DataLossPlanner implements LogWalk.Listener {
             throws IOException {
         this.view = view;
         this.problems = problems;
+        this.pendingJumps = PendingJumps.read(view.device());
         this.walk = new LogWalk(view.partitionIds(bucketId), this);
         for (SegmentFile file : view.segments(bucketId)) {
             if (file.kind() != Kind.NOT_BEGUN) {
@@ -217,6 +226,17 @@ final class DataLossPlanner implements LogWalk.Listener {
             events += NUMBERS_IN_LOST_SEGMENTS;
         }
         if (entries > 0) {
+            LostEntries jump = pendingJumps.jumpAfter(last).orElse(null);
+            if (jump != null) {
+                jumps.add(jump);
+                last =
+                        Position.committed(
+                                id,
+                                jump.digest(),
+                                jump.lastLogIndex(),
+                                jump.term(),
+                                jump.endSequence());
+            }
             long lastIndex = last.lastLogIndex() + entries;
             long endSequence = last.nextSequence() + events;
             endLosses.add(new Loss(lostAfter(last, lastIndex, endSequence, last.digest())));

@@ -4,6 +4,7 @@ import io.sierra.backup.BackupListener;
 import io.sierra.backup.SegmentCopier;
 import io.sierra.backup.repair.RepairPlan.BadIndex;
 import io.sierra.backup.repair.RepairPlan.SegmentRepair;
+import io.sierra.backup.restore.PendingJumps;
 import io.sierra.backup.restore.RestoreSettings;
 import io.sierra.backup.restore.SegmentRestorePipeline;
 import io.sierra.storage.archive.ArchiveIntentLog;
@@ -170,6 +171,7 @@ public final class RepairExecutor {
         }
         deleteIndexes(indexes, /* ofAcceptedLosses= */ true);
         deletePartialIndexes();
+        PendingJumps.appendAfterRepair(device, store.metadata()); // while they are still offline
         for (int bucketId = 0; bucketId < store.metadata().bucketCount(); bucketId++) {
             clearOfflineMarks(bucketId);
         }

@@ -27,6 +27,7 @@ import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.SkippedErasuresMarkerFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,6 +40,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Restores one backup into a directory: copies the segments, replays the deltas of a continuous
@@ -259,13 +262,15 @@ final class RestoreAttempt {
                 (id, reason) -> problems.add(new RestoreProblem.OfflinePartition(id, reason)));
         recordEarlyEnds();
         new BucketsCreatedMarker(device).create();
-        boolean holdsDeadlines =
-                segments.hasDeadlineRecords() && (settings.isDrill() || !origin.isNewest(manifest));
+        HeldDeadlines held =
+                segments.hasDeadlineRecords()
+                        ? origin.heldDeadlines(manifest, settings.isDrill())
+                        : HeldDeadlines.NONE;
         origin.write(
                 device,
                 manifest,
                 /* isComplete= */ problems.isEmpty() && deletions != PostBackupDeletionPolicy.NONE,
-                holdsDeadlines);
+                held);
         if (settings.isDrill()) {
             RestoreDrillArchiveGuard.markAsDrill(device, Instant.parse(manifest.finishedAt()));
         }
@@ -284,7 +289,7 @@ final class RestoreAttempt {
                 problems,
                 source.isPartial(manifest.id()),
                 segments.hasDeadlineRecords(),
-                holdsDeadlines,
+                held,
                 users,
                 prepared.isStandby(),
                 coldDirectory);
@@ -292,10 +297,15 @@ final class RestoreAttempt {
 
     private void appendJumps() throws IOException {
         Duration age = Duration.between(Instant.parse(manifest.finishedAt()), Instant.now());
-        SequenceJumpWriter jumps = new SequenceJumpWriter(device, manifest, age);
-        for (SegmentCopy last : RestoreDirectory.openSegmentsOf(manifest)) {
-            jumps.appendTo(last);
-        }
+        Set<Integer> all =
+                IntStream.range(0, store.partitionCount()).boxed().collect(Collectors.toSet());
+        new PendingJumps(SequenceJump.lengthFor(age), all)
+                .appendAfterRestore(
+                        device,
+                        store.partitioning(),
+                        RestoreDirectory.openSegmentsOf(manifest).stream()
+                                .map(manifest::segmentIdOf)
+                                .toList());
     }
 
     /** Collects the later tombstones in the spool, and returns the later changes to users. */

@@ -36,6 +36,7 @@ record RestoreCleanup(Device device, Set<String> kept, Set<String> untouched) {
                     ArchiveOwnershipTransferMarker.FIRST_START,
                     "ends-early-",
                     "history-id",
+                    PendingJumps.PATH,
                     RestoreStateFile.PATH,
                     StoreLineageFile.PATH,
                     RestoredSegmentChecksums.PATH,

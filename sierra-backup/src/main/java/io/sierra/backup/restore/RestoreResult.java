@@ -13,7 +13,6 @@ import java.util.Optional;
  * @param offlineReasons the reason for each partition that is offline
  * @param isPartial true if the backup was made from a cluster node that may lack acknowledged
  *     events
- * @param holdsDeadlines true if the restored deadlines wait for an operator
  * @param isPromotion true if the directory was a standby
  * @param coldDirectory the store's own directory in cold storage, if any segment is there
  */
@@ -24,7 +23,7 @@ public record RestoreResult(
         List<RestoreProblem> problems,
         boolean isPartial,
         boolean hasDeadlineRecords,
-        boolean holdsDeadlines,
+        HeldDeadlines heldDeadlines,
         RevokedUsers users,
         boolean isPromotion,
         Optional<String> coldDirectory) {}

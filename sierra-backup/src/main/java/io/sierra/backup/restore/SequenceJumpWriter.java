@@ -1,7 +1,5 @@
 package io.sierra.backup.restore;
 
-import io.sierra.backup.BackupManifest;
-import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -9,6 +7,7 @@ import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.LostEntries;
@@ -21,29 +20,42 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Appends a {@link SequenceJump} to each partition of a restored store, in the last segment of its
  * bucket. Like the end of an accepted loss, the frames may exceed the segment size.
  *
- * @param age the time since the recovery point
+ * @param length the length of each jump, by which the jumps of one restore are recognized
  */
-record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) {
+record SequenceJumpWriter(Device device, long length) {
     private static final SecureRandom DIGESTS = new SecureRandom();
 
     /**
-     * Appends the jumps of a bucket. Omits a partition whose end is lost to corruption, which stays
-     * offline until a repair skips the sequences that it may have had.
+     * Appends the missing jumps of some partitions of a bucket. Omits a partition whose end is lost
+     * to corruption.
+     *
+     * @return the first sequence of the jump, for each of the partitions that now has its jump
      */
-    void appendTo(SegmentCopy last) throws IOException {
-        SegmentId segment = manifest.segmentIdOf(last);
+    Map<Integer, Long> appendTo(SegmentId segment, List<Integer> ids) throws IOException {
+        Map<Integer, Long> starts = new TreeMap<>();
         if (!device.exists(segment.dataFile())) {
-            return;
+            return starts;
         }
-        List<Integer> ids = manifest.store().partitioning().partitionsOf(last.bucketId());
-        LogWalk logs = new LogWalk(ids, new LogWalk.Listener() {});
+        LogWalk logs =
+                new LogWalk(
+                        ids,
+                        new LogWalk.Listener() {
+                            @Override
+                            public void onEntry(FrameReader entry) {
+                                if (entry.isSequenceJump()
+                                        && entry.endSequence() - entry.firstSequence() == length) {
+                                    starts.put(entry.partitionId(), entry.firstSequence());
+                                }
+                            }
+                        });
         long end;
         try (FrameWalk frames =
                 FrameWalk.ofNewestSegment(
@@ -51,19 +63,24 @@ record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) 
                                 segment, device.openForReading(segment.dataFile())))) {
             logs.replayAll(frames);
             if (frames.hasUnknownLogEnd()) {
-                return;
+                return starts;
             }
             end = frames.fileOffset();
         }
         List<LostEntries> jumps =
                 ids.stream()
-                        .filter(logs::isIntact)
-                        .map(logs::positionOf)
-                        .map(this::jumpAfter)
+                        .filter(id -> !starts.containsKey(id) && logs.isIntact(id))
+                        .map(id -> jumpAfter(logs.positionOf(id), length))
                         .toList();
-        if (!jumps.isEmpty()) {
-            write(jumps, segment, end);
+        try {
+            if (!jumps.isEmpty()) {
+                write(jumps, segment, end);
+            }
+            jumps.forEach(jump -> starts.put(jump.partitionId(), jump.firstSequence()));
+        } catch (CorruptSegmentException _) {
+            // Without its header, all partitions of the bucket are offline.
         }
+        return starts;
     }
 
     private void write(List<LostEntries> jumps, SegmentId segment, long start) throws IOException {
@@ -76,13 +93,11 @@ record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) 
             file.write(frames, start);
             file.setSize(end + FrameEncoder.lengthOfEmptyFrame()); // see RestoredOpenSegment.pad
             file.sync();
-        } catch (CorruptSegmentException _) {
-            // Without its header, all partitions of the bucket are offline.
         }
     }
 
-    private LostEntries jumpAfter(Position end) {
-        SequenceJump jump = SequenceJump.forRestore(end.nextSequence(), age);
+    static LostEntries jumpAfter(Position end, long length) {
+        SequenceJump jump = new SequenceJump(end.nextSequence(), end.nextSequence() + length);
         long logIndex = end.lastLogIndex() + 1;
         // A digest that equals the chain would mark the end as guessed.
         int digest = end.digest() ^ DIGESTS.nextInt(1, Integer.MAX_VALUE);

@@ -5,6 +5,7 @@ import io.sierra.cluster.status.ClusterStatus;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import org.slf4j.event.Level;
@@ -21,6 +22,7 @@ final class LeaderWaitLogger {
 
     private final IntPredicate isNodeReachable;
     private final IntFunction<QuorumState> quorums;
+    private final BooleanSupplier isCopyingRestore;
     private final BiConsumer<Level, String> log;
     private long servingNanos;
     private long dueSeconds = FIRST_SECONDS;
@@ -28,10 +30,12 @@ final class LeaderWaitLogger {
     LeaderWaitLogger(
             IntPredicate isNodeReachable,
             IntFunction<QuorumState> quorums,
+            BooleanSupplier isCopyingRestore,
             BiConsumer<Level, String> log,
             long nowNanos) {
         this.isNodeReachable = isNodeReachable;
         this.quorums = quorums;
+        this.isCopyingRestore = isCopyingRestore;
         this.log = log;
         this.servingNanos = nowNanos;
     }
@@ -68,16 +72,22 @@ final class LeaderWaitLogger {
                         .map(ClusterStatus.Member::index)
                         .filter(node -> !isNodeReachable.test(node))
                         .toList();
-        QuorumState quorum = quorums.apply(leaderless.getFirst());
         return "a leader of partition %d (%d partitions in total); %s"
                 .formatted(
                         leaderless.getFirst(),
                         leaderless.size(),
-                        !silent.isEmpty() && quorum != QuorumState.LOST
-                                ? "the nodes %s do not respond".formatted(silent)
-                                : quorum != QuorumState.PRESENT
-                                        ? quorum.advice()
-                                        : "all nodes respond, so check their logs, disks and"
-                                                + " processor load");
+                        causeOf(quorums.apply(leaderless.getFirst()), silent));
+    }
+
+    private String causeOf(QuorumState quorum, List<Integer> silent) {
+        boolean isCopying = isCopyingRestore.getAsBoolean();
+        String advice = quorum.advice(isCopying);
+        if (silent.isEmpty() || quorum == QuorumState.LOST) {
+            return advice.isEmpty()
+                    ? "all nodes respond, so check their logs, disks and processor load"
+                    : advice;
+        }
+        return "the nodes %s do not respond".formatted(silent)
+                + (isCopying && !advice.isEmpty() ? ", and " + advice : "");
     }
 }

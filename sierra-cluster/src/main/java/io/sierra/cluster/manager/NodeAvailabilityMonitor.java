@@ -75,6 +75,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
                 new LeaderWaitLogger(
                         connectivity::isReachable,
                         this::quorumOf,
+                        () -> store.restoreState().state().isCopyingRestore(),
                         (level, text) -> LOG.atLevel(level).log(text),
                         nanoClock.getAsLong());
         this.catchUp =

@@ -17,12 +17,15 @@ import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
 import io.sierra.storage.check.PendingRewind;
+import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -47,6 +50,7 @@ public final class QuorumLossRecovery {
 
     private final int ownNode;
     private final int partitionCount;
+    private final StoreEngine store;
     private final ClusterManager manager;
     private final ReplicaManager replicas;
     private final RemoteReadManager remote;
@@ -57,13 +61,14 @@ public final class QuorumLossRecovery {
 
     public QuorumLossRecovery(
             int ownNode,
-            int partitionCount,
+            StoreEngine store,
             ClusterManager manager,
             ReplicaManager replicas,
             RemoteReadManager remote,
             PeerMessageSender sender) {
         this.ownNode = ownNode;
-        this.partitionCount = partitionCount;
+        this.partitionCount = store.partitioning().partitionCount();
+        this.store = store;
         this.manager = manager;
         this.replicas = replicas;
         this.remote = remote;
@@ -85,15 +90,19 @@ public final class QuorumLossRecovery {
         Set<Integer> lostNodes = request.lostNodes();
         List<Integer> survivors = survivors(status, lostNodes);
         List<Response> reports = askAll(survivors, new RecoveryMessage.Inspect(lostNodes));
-        List<QuorumRecoveryPlan> plans =
+        List<List<Copy>> copies =
                 IntStream.range(0, partitionCount)
                         .mapToObj(id ->
-                                QuorumRecoveryPlan.of(
-                                        id,
-                                        reports.stream()
-                                                .map(report -> report.copies().get(id))
-                                                .toList(),
-                                        lostNodes))
+                                reports.stream().map(report -> report.copies().get(id)).toList())
+                        .toList();
+        Optional<String> secondRestore =
+                SecondRestoreAdvice.of(store.restoreState().state(), copies);
+        if (secondRestore.isPresent()) {
+            throw new IllegalArgumentException(secondRestore.get());
+        }
+        List<QuorumRecoveryPlan> plans =
+                IntStream.range(0, partitionCount)
+                        .mapToObj(id -> QuorumRecoveryPlan.of(id, copies.get(id), lostNodes))
                         .toList();
         List<ForcedVoters> forced =
                 plans.stream().map(QuorumRecoveryPlan::forced).filter(Objects::nonNull).toList();
@@ -229,12 +238,22 @@ public final class QuorumLossRecovery {
                     new Copy(
                             ownNode,
                             log,
+                            lastJumpEnd(id),
                             remote.metadataCache().isLocalVoter(id),
                             Math.max(seen.term(), removal == null ? 0 : removal.term()),
                             remote.reader().watermark(id),
                             Math.min(seen.configurationIndex(), seen.committedIndex())));
         }
         return copies;
+    }
+
+    private long lastJumpEnd(int partitionId) {
+        try {
+            List<SequenceJump> jumps = store.reader().sequenceJumps(partitionId).all();
+            return jumps.isEmpty() ? 0 : jumps.getLast().endSequence();
+        } catch (IOException _) {
+            return 0; // the operator then exports more events than necessary
+        }
     }
 
     private void force(RecoveryMessage.Force request) throws IOException {

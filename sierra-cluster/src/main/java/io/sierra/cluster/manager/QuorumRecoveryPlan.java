@@ -25,11 +25,13 @@ record QuorumRecoveryPlan(QuorumRecoveryOutcome outcome, @Nullable ForcedVoters 
      *
      * @param log null if the log is loading, corrupt or diverged, or its disk has failed
      * @param current whether the node knows that the partition has not moved away from it
+     * @param lastJumpEnd the sequence after the last jump in the log, or 0
      * @param seenTerm like the following values, may come from a leader that is now lost
      */
     record Copy(
             int node,
             @Nullable ReplicaLogSummary log,
+            long lastJumpEnd,
             boolean current,
             long seenTerm,
             long seenEndSequence,
@@ -68,12 +70,15 @@ record QuorumRecoveryPlan(QuorumRecoveryOutcome outcome, @Nullable ForcedVoters 
             long seen = ahead.stream().mapToLong(Copy::seenEndSequence).max().orElseThrow();
             return blocked(
                     partitionId,
-                    "restart node %s, which has seen log entries that no surviving node has, including at least %d acknowledged events"
+                    "restart node %s, which has seen log entries that no surviving node has%s"
                             .formatted(
                                     ahead.stream()
                                             .map(copy -> "" + copy.node)
                                             .collect(Collectors.joining(", ")),
-                                    Math.max(0, seen - best.endSequence())));
+                                    seen > best.endSequence()
+                                            ? ", including the acknowledged sequences %d to %d"
+                                                    .formatted(best.endSequence(), seen - 1)
+                                            : ""));
         }
         return continueFrom(best, partitionId, copies);
     }
@@ -133,7 +138,8 @@ record QuorumRecoveryPlan(QuorumRecoveryOutcome outcome, @Nullable ForcedVoters 
         String lost =
                 isCurrent
                         ? "may lose later events that only the lost disks had"
-                        : "NO CURRENT REPLICA IS KNOWN TO SURVIVE, and all later events are lost";
+                        : "NO CURRENT REPLICA IS KNOWN TO SURVIVE, and all later events are lost:"
+                                + " restore a backup instead, if you have one";
         return new QuorumRecoveryPlan(
                 new QuorumRecoveryOutcome(partitionId, Action.RECOVER, kept + "; " + lost),
                 new ForcedVoters(partitionId, best.end(), term, voters));

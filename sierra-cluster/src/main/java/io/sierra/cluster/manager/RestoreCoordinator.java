@@ -43,7 +43,7 @@ final class RestoreCoordinator {
     }
 
     void update() {
-        if (file.state().awaitsReplicas()
+        if (file.state().isCopyingRestore()
                 && IntStream.range(0, known.partitionCount()).allMatch(this::hasEnoughVoters)) {
             endWait();
         }
@@ -58,8 +58,8 @@ final class RestoreCoordinator {
 
     private boolean hasEnoughVoters(int partitionId) {
         ReplicaStateView view = known.replicaStateOf(partitionId);
-        return view.voters().size() >= table.minimumVoters()
-                && view.committedIndex() >= view.configurationIndex();
+        int needed = file.state().hasWaivedFirstCopy() ? 2 : table.minimumVoters();
+        return view.voters().size() >= needed && view.committedIndex() >= view.configurationIndex();
     }
 
     private void endWait() {

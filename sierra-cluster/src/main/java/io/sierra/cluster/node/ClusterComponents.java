@@ -199,12 +199,7 @@ final class ClusterComponents {
         this.manager = newManager(shared, device, zone);
         this.recovery =
                 new QuorumLossRecovery(
-                        options.nodeIndex(),
-                        partitioning.partitionCount(),
-                        manager,
-                        replicas,
-                        remote,
-                        transport::send);
+                        options.nodeIndex(), store, manager, replicas, remote, transport::send);
         this.healing =
                 new HealingService(
                         store, new HealingPeers(), transport::send, recoveryBytesPerSecond());

@@ -17,11 +17,13 @@ import org.junit.jupiter.api.Test;
 
 final class LeaderWaitLoggerTest {
     private final List<String> lines = new ArrayList<>();
+    private boolean isCopyingRestore;
     private QuorumState quorum = QuorumState.UNAVAILABLE;
     private final LeaderWaitLogger reporter =
             new LeaderWaitLogger(
                     node -> node == 0,
                     _ -> quorum,
+                    () -> isCopyingRestore,
                     (level, text) -> lines.add(level + " " + text),
                     0);
     private long seconds;
@@ -59,6 +61,17 @@ final class LeaderWaitLoggerTest {
                         "INFO this node has waited 10 s for the nodes [2]",
                         "WARN this node has waited 60 s for the nodes [2]",
                         "WARN this node has waited 120 s for the nodes [2]");
+    }
+
+    @Test
+    void silentNodeDuringTheCopyOfARestore_namesTheSecondRestore() {
+        isCopyingRestore = true;
+        pass(10, new UUID(1, 1), List.of(4));
+
+        assertThat(lines)
+                .singleElement()
+                .asString()
+                .contains("[1, 2] do not respond", "restore the backup again");
     }
 
     @Test

@@ -30,6 +30,7 @@ final class QuorumRecoveryPlanTest {
                         index,
                         voters,
                         new TermIndex(term, index)),
+                0,
                 true,
                 term,
                 committed,
@@ -38,6 +39,15 @@ final class QuorumRecoveryPlanTest {
 
     private static QuorumRecoveryPlan plan(Copy... copies) {
         return QuorumRecoveryPlan.of(0, List.of(copies), Set.of(3, 4, 5));
+    }
+
+    @Test
+    void nodeThatHasSeenMoreThanAJump_blocks_withoutCountingEvents() {
+        ReplicaLogSummary log = copy(0, 1, 5, 5, members(0, 3, 4)).log();
+
+        assertThat(plan(new Copy(0, log, 0, true, 1, 1_000_000_000_009L, 0)).outcome().detail())
+                .startsWith("restart node 0")
+                .endsWith("the acknowledged sequences 5 to 1000000000008");
     }
 
     @Test
@@ -81,7 +91,7 @@ final class QuorumRecoveryPlanTest {
     @Test
     void unusableLogOrUndeclaredVoter_blocks() {
         Copy survivor = copy(0, 1, 5, 5, members(0, 1, 3));
-        assertThat(List.of(plan(survivor), plan(survivor, new Copy(1, null, true, 0, 0, 0))))
+        assertThat(List.of(plan(survivor), plan(survivor, new Copy(1, null, 0, true, 0, 0, 0))))
                 .allMatch(plan ->
                         plan.forced() == null
                                 && plan.outcome().action() == Action.BLOCKED
@@ -102,7 +112,7 @@ final class QuorumRecoveryPlanTest {
         assertThat(
                         plan(
                                         copy(0, 1, 9, 5, members(0, 1, 3)),
-                                        new Copy(1, deleted, false, 2, 0, 0))
+                                        new Copy(1, deleted, 0, false, 2, 0, 0))
                                 .outcome()
                                 .action())
                 .isEqualTo(Action.RECOVER);

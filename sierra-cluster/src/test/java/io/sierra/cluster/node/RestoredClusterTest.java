@@ -64,7 +64,7 @@ final class RestoredClusterTest {
         restored.storeEvent();
         MemoryDevice disk = restored.snapshot();
         RestoreState state =
-                RestoreState.of(new RestoreOrigin(2, 1, null), /* holdsDeadlines= */ true);
+                RestoreState.of(new RestoreOrigin(2, 1, null, 0), /* holdsDeadlines= */ true);
         new RestoreStateFile(disk).update(_ -> state);
         Set<String> ofBackup = new HashSet<>(StoreMetadata.read(disk).features());
         ofBackup.addAll(List.of(features));
@@ -154,13 +154,16 @@ final class RestoredClusterTest {
         SimulatedMachine restored = restore(3);
         site.pass(5 * SECOND);
 
-        restored.node().restoreState().update(RestoreState::withReplicaWaitEnded);
+        restored.node().restoreState().update(RestoreState::withFirstCopyWaived);
 
         assertThat(append(restored, 0)).isInstanceOf(AppendResult.Appended.class);
+        assertThat(stateOf(restored).isCopyingRestore()).isTrue();
         machines.get(1).start();
         site.passUntil(() ->
                 restored.node().cluster.status().partitions().stream()
                         .allMatch(partition -> partition.voters().size() == 2));
+        site.passUntil(() ->
+                machines.subList(0, 2).stream().noneMatch(it -> stateOf(it).isCopyingRestore()));
     }
 
     @Test

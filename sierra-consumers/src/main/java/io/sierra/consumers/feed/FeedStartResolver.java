@@ -144,7 +144,7 @@ public final class FeedStartResolver {
             requireNoDiscardedEvents(reader, id, end);
             if (token.next()[id] > end) {
                 throw diverged(
-                        "the token has passed %d events of partition %d, which has only %d"
+                        "the token is at sequence %d of partition %d, which ends before sequence %d"
                                 .formatted(token.next()[id], id, end));
             }
         }

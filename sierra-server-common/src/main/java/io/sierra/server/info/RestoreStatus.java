@@ -12,6 +12,10 @@ public enum RestoreStatus {
                 + " replicas have its events. Start the other nodes, and repair any partition that"
                 + " is offline, because no partition is copied before that. To accept appends with"
                 + " a single copy instead, run ERESTORE ONECOPY"),
+    ONE_COPY(
+            "restore_one_copy",
+            "the store was restored, and accepts appends although some partitions have a single"
+                    + " copy. Start the other nodes"),
     HOLDS_DEADLINES(
             "restore_holds_deadlines",
             "the deadlines from before the restore are held. Repeat the lost appends that cancel"
@@ -39,6 +43,7 @@ public enum RestoreStatus {
     private boolean appliesTo(RestoreState state) {
         return switch (this) {
             case AWAITS_REPLICAS -> state.awaitsReplicas();
+            case ONE_COPY -> state.hasWaivedFirstCopy();
             case HOLDS_DEADLINES -> state.areOldDeadlinesPaused();
             case SEALED -> state.isSealed();
         };
@@ -49,6 +54,11 @@ public enum RestoreStatus {
         return Stream.of(values())
                 .filter(status -> info.lines().anyMatch((status.field + ":1")::equals))
                 .toList();
+    }
+
+    /** Returns true if the restored node may have the only copy of some restored events. */
+    public boolean isCopyingRestore() {
+        return this == AWAITS_REPLICAS || this == ONE_COPY;
     }
 
     public String infoField() {

@@ -10,7 +10,11 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -72,6 +76,57 @@ final class HeldDeadlinesRestoreTest {
             assertThat(new RestoreStateFile(directory).state().awaitsReplicas())
                     .isEqualTo(!appends);
         }
+    }
+
+    @Test
+    void laterRestores_holdWhatTheFirstHeld_untilTheRelease() throws IOException {
+        long cutoff = restoreWithHeldDeadline();
+
+        for (String directory : List.of("second", "third")) {
+            assertThat(run("restore log --dir " + directory)).contains("stay held");
+            try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve(directory))) {
+                assertThat(server.node().restoreState().deadlinePauseCutoffMillis())
+                        .isEqualTo(cutoff);
+                run("backup log --take-over --yes" + addressOf(server));
+            }
+        }
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("third"));
+                RespClient client = new RespClient(server.address())) {
+            client.call("ERESTORE", "DEADLINES");
+            run("backup log" + addressOf(server));
+        }
+
+        assertThat(run("restore log --dir new")).doesNotContain("ERESTORE DEADLINES");
+        assertThat(holdsDeadlinesAtStart()).isFalse();
+    }
+
+    @Test
+    void corruptRecordOfTheHold_holdsAllDeadlines() throws IOException {
+        var _ = restoreWithHeldDeadline();
+        try (DirectoryStream<Path> records =
+                Files.newDirectoryStream(home.resolve("log/manifests"), "*.held")) {
+            Files.write(records.iterator().next(), new byte[12]);
+        }
+
+        assertThat(run("restore log --dir new")).contains("The restored deadlines are held");
+    }
+
+    /** Returns the cutoff of a restored store that has started the continuous backup "log". */
+    private long restoreWithHeldDeadline() throws IOException {
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("live"));
+                RespClient client = new RespClient(server.address())) {
+            client.call("ELATER", "+1d", "order-1", "Expired");
+            run("backup single" + addressOf(server));
+        }
+        run("restore single --dir first");
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("first"))) {
+            run("backup log --take-over" + addressOf(server));
+            return server.node().restoreState().deadlinePauseCutoffMillis();
+        }
+    }
+
+    private static String addressOf(RealServer server) {
+        return " --address 127.0.0.1:" + server.address().getPort();
     }
 
     /** Starts the restored store, and releases its deadlines. */

@@ -17,6 +17,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.SequenceJump;
@@ -442,6 +443,66 @@ final class RestoredConsumersTest {
                 });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"header", "body", "backup"})
+    void partitionWithACorruptEnd_getsItsJumpFromTheRepair(String damage) throws IOException {
+        serve("old", (client, _) -> appendToPartitionZero(client, 3));
+        run("backup intact --dir old");
+        FrameScanner.Frame last =
+                framesOf("old").stream()
+                        .filter(frame -> frame.kind() == FrameKind.EVENTS)
+                        .toList()
+                        .getLast();
+        int offset =
+                damage.equals("header") ? 24 : Math.toIntExact(FrameEncoder.lengthOfEmptyFrame());
+        corrupt("old", last.start() + offset);
+        var _ = CommandLineResult.of(home, "backup", "damaged", "--dir", "old");
+
+        var _ = CommandLineResult.of(home, "restore", "damaged", "--dir", "new");
+        serve("new", (client, _) -> call(client, "PING"));
+
+        run(
+                "repair --dir new --yes "
+                        + (damage.equals("backup") ? "--from intact" : "--accept-loss"));
+
+        serve(
+                "new",
+                (client, _) -> {
+                    appendToPartitionZero(client, 5);
+                    assertThat(attempt(client, "EPREAD", "PARTITIONS", 0, 4).text())
+                            .startsWith("DIVERGED");
+                    assertThat(call(client, "EPREAD", "PARTITIONS", 0, 2).get("0").elements())
+                            .hasSize(damage.equals("backup") ? 6 : 5);
+                    assertThat(call(client, "EPSEQ", 0).number())
+                            .isGreaterThan(SequenceJump.MIN_LENGTH);
+                });
+        assertThat(run("verify --dir new")).contains("no damage");
+        assertThat(home.resolve("new/pending-jumps.json")).doesNotExist();
+    }
+
+    @Test
+    void corruptJump_isNotCountedAsLostEvents() throws IOException {
+        restore(backUpAndDiscardEvents(), "new");
+        serve("new", (client, _) -> model.append(client, 0));
+        var _ = corruptFirstJump("new");
+
+        for (String line :
+                List.of(
+                        "verify",
+                        "dump --json",
+                        "repair --accept-loss --yes",
+                        "verify",
+                        "stats",
+                        "backup after")) {
+            assertThat(
+                            CommandLineResult.of(home, (line + " --dir new").split(" ", -1))
+                                    .out()
+                                    .replace(",", ""))
+                    .as(line)
+                    .doesNotContainPattern("\\d{13} events|\"event_count\":\\d{13}");
+        }
+    }
+
     /** Backs up three events, and lets consumers read two more in partition 0. */
     private Backup backUpAndDiscardEvents() throws IOException {
         List<Backup> backups = new ArrayList<>();
@@ -500,10 +561,14 @@ final class RestoredConsumersTest {
     }
 
     private void corrupt(String directory, FrameScanner.Frame frame) throws IOException {
+        corrupt(directory, frame.start() + 24);
+    }
+
+    private void corrupt(String directory, long offset) throws IOException {
         try (Device device = FileDevice.open(home.resolve(directory))) {
             SegmentId segment = new FrameScanner(device).segments(0).getFirst();
             try (DeviceFile file = device.open(segment.dataFile())) {
-                file.write(ByteBuffer.allocate(Long.BYTES).putLong(0, -1), frame.start() + 24);
+                file.write(ByteBuffer.allocate(Long.BYTES).putLong(0, -1), offset);
             }
         }
     }

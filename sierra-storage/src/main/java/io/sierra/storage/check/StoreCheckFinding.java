@@ -1,5 +1,6 @@
 package io.sierra.storage.check;
 
+import io.sierra.storage.segment.SequenceJump;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -39,6 +40,9 @@ public record StoreCheckFinding(
                     count == 1
                             ? "sequence " + firstSequence
                             : "sequences %d to %d".formatted(firstSequence, endSequence - 1);
+            if (SequenceJump.fitsIn(count)) {
+                return "partition %d, %s".formatted(partitionId, sequences);
+            }
             return count == 0
                     ? "partition %d, no events".formatted(partitionId)
                     : "partition %d, %s (%d event%s)"

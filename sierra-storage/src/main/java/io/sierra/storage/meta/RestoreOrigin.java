@@ -10,12 +10,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param restoredAtMillis the time of the restore, by the clock of the machine that ran it
  * @param chain null unless a takeover can build on the backup's files
+ * @param inheritedHoldMillis the store holds only the deadlines that were set before this time,
+ *     like the store that it replaces; 0 if a hold applies to all restored deadlines
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record RestoreOrigin(
         @JsonProperty("restored_at_millis") long restoredAtMillis,
         @JsonProperty("recovery_point_millis") long recoveryPointMillis,
-        @JsonProperty("chain") @Nullable Chain chain) {
+        @JsonProperty("chain") @Nullable Chain chain,
+        @JsonProperty("inherited_hold_millis") long inheritedHoldMillis) {
     /**
      * The part of a continuous backup that a restore has read without a problem.
      *

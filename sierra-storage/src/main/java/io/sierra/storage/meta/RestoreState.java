@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param origin null unless the store was restored
  * @param hasEndedReplicaWait true once appends no longer wait for the replicas of a restored
  *     cluster
+ * @param firstCopy whether the other nodes have the restored events, once that wait has ended
  * @param firesOldDeadlines true once the deadlines from before the restore may fire
  * @param replacedAtMillis the time of the last takeover that has replaced this store, or 0
  * @param unsealedUpToMillis the time of the last takeover that an operator has overruled, or 0
@@ -28,23 +30,39 @@ import org.jspecify.annotations.Nullable;
 public record RestoreState(
         @JsonProperty("origin") @Nullable RestoreOrigin origin,
         @JsonProperty("replica_wait_ended") boolean hasEndedReplicaWait,
+        @JsonProperty("first_copy") FirstCopy firstCopy,
         @JsonProperty("fires_old_deadlines") boolean firesOldDeadlines,
         @JsonProperty("replaced_at_millis") long replacedAtMillis,
         @JsonProperty("unsealed_up_to_millis") long unsealedUpToMillis) {
+    /** Later constants supersede earlier ones. */
+    public enum FirstCopy {
+        /** Appends still wait, or a release before 0.12.0 has ended the wait. */
+        UNRECORDED,
+        /** An operator has ended the wait before the copy was complete. */
+        WAIVED,
+        COMPLETE
+    }
+
     /** The state of a store that was neither restored nor replaced. */
     public static final RestoreState INITIAL =
             new RestoreState(
                     /* origin= */ null,
                     /* hasEndedReplicaWait= */ false,
+                    FirstCopy.UNRECORDED,
                     /* firesOldDeadlines= */ false,
                     /* replacedAtMillis= */ 0,
                     /* unsealedUpToMillis= */ 0);
+
+    public RestoreState {
+        firstCopy = Objects.requireNonNullElse(firstCopy, FirstCopy.UNRECORDED);
+    }
 
     /** Returns the state of a store that has not run since its restore. */
     public static RestoreState of(RestoreOrigin origin, boolean holdsDeadlines) {
         return new RestoreState(
                 origin,
                 /* hasEndedReplicaWait= */ false,
+                FirstCopy.UNRECORDED,
                 !holdsDeadlines,
                 /* replacedAtMillis= */ 0,
                 /* unsealedUpToMillis= */ 0);
@@ -55,13 +73,28 @@ public record RestoreState(
         return origin != null && !hasEndedReplicaWait;
     }
 
+    /** Returns true if appends are accepted although some restored events have a single copy. */
+    public boolean hasWaivedFirstCopy() {
+        return firstCopy == FirstCopy.WAIVED;
+    }
+
+    /** Returns true if the restored node may have the only copy of some restored events. */
+    public boolean isCopyingRestore() {
+        return awaitsReplicas() || hasWaivedFirstCopy();
+    }
+
     public boolean areOldDeadlinesPaused() {
         return origin != null && !firesOldDeadlines;
     }
 
     /** Returns the time before which a deadline must have been set to be held, or 0. */
     public long deadlinePauseCutoffMillis() {
-        return origin == null || firesOldDeadlines ? 0 : origin.restoredAtMillis();
+        if (origin == null || firesOldDeadlines) {
+            return 0;
+        }
+        return origin.inheritedHoldMillis() > 0
+                ? origin.inheritedHoldMillis()
+                : origin.restoredAtMillis();
     }
 
     /** Returns true if the store rejects appends, because another store has replaced it. */
@@ -69,14 +102,33 @@ public record RestoreState(
         return replacedAtMillis > unsealedUpToMillis;
     }
 
+    /** Records that the restored events have all the copies that appends would wait for. */
     public RestoreState withReplicaWaitEnded() {
+        return isCopyingRestore() ? withFirstCopy(FirstCopy.COMPLETE) : this;
+    }
+
+    public RestoreState withFirstCopyWaived() {
+        return awaitsReplicas() ? withFirstCopy(FirstCopy.WAIVED) : this;
+    }
+
+    private RestoreState withFirstCopy(FirstCopy copy) {
         return new RestoreState(
-                origin, origin != null, firesOldDeadlines, replacedAtMillis, unsealedUpToMillis);
+                origin,
+                /* hasEndedReplicaWait= */ true,
+                copy,
+                firesOldDeadlines,
+                replacedAtMillis,
+                unsealedUpToMillis);
     }
 
     public RestoreState withOldDeadlinesEnabled() {
         return new RestoreState(
-                origin, hasEndedReplicaWait, origin != null, replacedAtMillis, unsealedUpToMillis);
+                origin,
+                hasEndedReplicaWait,
+                firstCopy,
+                origin != null,
+                replacedAtMillis,
+                unsealedUpToMillis);
     }
 
     /** Seals the store, unless an operator has overruled this takeover or a later one. */
@@ -84,6 +136,7 @@ public record RestoreState(
         return new RestoreState(
                 origin,
                 hasEndedReplicaWait,
+                firstCopy,
                 firesOldDeadlines,
                 Math.max(replacedAtMillis, takeoverMillis),
                 unsealedUpToMillis);
@@ -91,7 +144,12 @@ public record RestoreState(
 
     public RestoreState withSealRemoved() {
         return new RestoreState(
-                origin, hasEndedReplicaWait, firesOldDeadlines, replacedAtMillis, replacedAtMillis);
+                origin,
+                hasEndedReplicaWait,
+                firstCopy,
+                firesOldDeadlines,
+                replacedAtMillis,
+                replacedAtMillis);
     }
 
     /** Combines the states of two nodes of one cluster, which stems from at most one restore. */
@@ -99,6 +157,7 @@ public record RestoreState(
         return new RestoreState(
                 origin == null ? other.origin : origin,
                 hasEndedReplicaWait || other.hasEndedReplicaWait,
+                firstCopy.compareTo(other.firstCopy) < 0 ? other.firstCopy : firstCopy,
                 firesOldDeadlines || other.firesOldDeadlines,
                 Math.max(replacedAtMillis, other.replacedAtMillis),
                 Math.max(unsealedUpToMillis, other.unsealedUpToMillis));

@@ -28,14 +28,18 @@ public record SequenceJump(long firstSequence, long endSequence) {
     private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
 
     /**
-     * Returns the jump of a restore. No partition appends an event per microsecond, so the jump
-     * also covers all events that followed an earlier restore of the same recovery point.
+     * Returns the length of a restore's jumps. No partition appends an event per microsecond, so
+     * the jump also covers all events that followed an earlier restore of the same recovery point.
      *
      * @param age the time since the recovery point
      */
-    public static SequenceJump forRestore(long restoredEnd, Duration age) {
-        long micros = Math.max(0, TimeUnit.MICROSECONDS.convert(age));
-        return new SequenceJump(restoredEnd, restoredEnd + MIN_LENGTH + micros);
+    public static long lengthFor(Duration age) {
+        return MIN_LENGTH + Math.max(0, TimeUnit.MICROSECONDS.convert(age));
+    }
+
+    /** Returns true if so many sequences may include a jump, and so are no count of events. */
+    public static boolean fitsIn(long sequences) {
+        return sequences >= MIN_LENGTH;
     }
 
     /** Returns true if a LOST frame with these fields is a jump, and not an accepted loss. */

@@ -236,7 +236,10 @@ final class BucketAgentDeadlineTest {
     private static RestoreState heldBefore(long restoredAtMillis) {
         return RestoreState.of(
                 new RestoreOrigin(
-                        restoredAtMillis, /* recoveryPointMillis= */ 0, /* chain= */ null),
+                        restoredAtMillis,
+                        /* recoveryPointMillis= */ 0,
+                        /* chain= */ null,
+                        /* inheritedHoldMillis= */ 0),
                 /* holdsDeadlines= */ true);
     }
 

@@ -71,7 +71,8 @@ final class StoreLineageFileTest {
     void restoreByAnEarlierRelease_hasTheAncestorsThatItsFilesName() throws IOException {
         UUID root = lineage().id();
         UUID history = new UUID(3, 4);
-        RestoreOrigin origin = new RestoreOrigin(2, 1, new RestoreOrigin.Chain(history, "base", 1));
+        RestoreOrigin origin =
+                new RestoreOrigin(2, 1, new RestoreOrigin.Chain(history, "base", 1), 0);
         HistoryIdFile.HISTORY.create(disk);
         new RestoreStateFile(disk)
                 .update(_ -> RestoreState.of(origin, /* holdsDeadlines= */ false));

@@ -2,6 +2,7 @@ package io.sierra.tools.cluster;
 
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ClusterStatus.Conflict;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.PrintWriter;
 import java.util.Collection;
 
@@ -19,19 +20,26 @@ final class ConflictingEventPrinter {
                         + " older state, or only some nodes accepted a loss:%n");
         for (ClusterStatus status : statuses) {
             for (Conflict conflict : status.conflicts()) {
-                long events = conflict.endSequence() - conflict.firstSequence();
+
                 out.printf(
                         "  node %d, partition %d: %s%n",
-                        status.nodeIndex(),
-                        conflict.partition(),
-                        events == 0
-                                ? "no conflicting events, only the log differs"
-                                : events + " starting at sequence " + conflict.firstSequence());
+                        status.nodeIndex(), conflict.partition(), describe(conflict));
             }
         }
         if (withAdvice) {
             printAdvice(out);
         }
+    }
+
+    private static String describe(Conflict conflict) {
+        long sequences = conflict.endSequence() - conflict.firstSequence();
+        if (sequences == 0) {
+            return "no conflicting events, only the log differs";
+        }
+        return "%s starting at sequence %d"
+                .formatted(
+                        SequenceJump.fitsIn(sequences) ? "all" : sequences,
+                        conflict.firstSequence());
     }
 
     private static void printAdvice(PrintWriter out) {

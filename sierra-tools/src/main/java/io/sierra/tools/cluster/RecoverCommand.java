@@ -77,7 +77,7 @@ public final class RecoverCommand extends AbstractDataDirectoryCommand {
                 out.printf(
                         "  partition %d up to sequence %d%s%n",
                         partition.id(),
-                        partition.events() - 1,
+                        partition.endSequence() - 1,
                         partition.laterEntries() == 0
                                 ? ""
                                 : ", plus %d later log entries that may be incomplete"
@@ -107,7 +107,10 @@ public final class RecoverCommand extends AbstractDataDirectoryCommand {
                         + " acknowledged events.");
         out.println(RecoverPartitionsCommand.ERASURES_AND_BACKUPS);
         out.println(
-                "To keep the data of all surviving nodes, use `sierradb cluster recover-partitions`"
-                        + " instead.");
+                recovery.isCopyingRestore() && !elsewhere.isEmpty()
+                        ? "This node has not finished copying a restored store. Keep its data"
+                                + " directory, and restore the backup again instead."
+                        : "To keep the data of all surviving nodes, use `sierradb cluster"
+                                + " recover-partitions` instead.");
     }
 }

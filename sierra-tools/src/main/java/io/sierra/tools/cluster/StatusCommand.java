@@ -162,15 +162,17 @@ final class StatusCommand extends AbstractRemoteCommand {
                         client.zonesOf(statuses.getFirst()),
                         client::contactOf,
                         nowMillis)
-                .print(
-                        client.problems(),
-                        hasPlan,
-                        restoreStates.contains(RestoreStatus.AWAITS_REPLICAS),
-                        out());
+                .print(client.problems(), hasPlan, restoreStates, out());
         client.copies().forEach((node, copy) -> out().printf("%n%s%n", copy.describe(node)));
         client.zonesOf(statuses.getFirst()).print(out());
         client.cellsOf(statuses.getFirst()).print(out());
-        restoreStates.forEach(state -> out().printf("%n%s%n", state.advice()));
+        // Without a quorum, neither more nodes nor ERESTORE ONECOPY make a partition accept
+        // appends.
+        boolean hasQuorums =
+                client.quorumsOf(statuses.getFirst()).partitionsWithoutQuorum().isEmpty();
+        restoreStates.stream()
+                .filter(state -> hasQuorums || !state.isCopyingRestore())
+                .forEach(state -> out().printf("%n%s%n", state.advice()));
         client.clockJumps()
                 .forEach((node, millis) ->
                         out().printf("%n%s%n", ClockJumpWarning.format("node " + node, millis)));

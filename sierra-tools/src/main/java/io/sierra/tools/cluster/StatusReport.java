@@ -13,6 +13,7 @@ import io.sierra.server.info.QuorumReport;
 import io.sierra.server.info.ReplicaCopyStatus;
 import io.sierra.server.info.ReplicaProblems;
 import io.sierra.server.info.ReplicationLag;
+import io.sierra.server.info.RestoreStatus;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -71,9 +72,12 @@ final class StatusReport {
      * Prints the report.
      *
      * @param hasPlan true if a {@link NodeReplacementReport} gives all advice
-     * @param awaitsReplicas true if partitions with a single copy reject appends after a restore
      */
-    void print(ReplicaProblems problems, boolean hasPlan, boolean awaitsReplicas, PrintWriter out) {
+    void print(
+            ReplicaProblems problems,
+            boolean hasPlan,
+            List<RestoreStatus> restore,
+            PrintWriter out) {
         out.println(summary());
         printMoves(out);
         printVersions(out);
@@ -83,7 +87,11 @@ final class StatusReport {
                 "lag");
         status.nodes().forEach(member -> print(member, out));
         if (!ClusterNodes.isFenced(status)) {
-            printQuorums(problems, hasPlan, out);
+            printQuorums(
+                    problems,
+                    hasPlan,
+                    restore.stream().anyMatch(RestoreStatus::isCopyingRestore),
+                    out);
         }
         list(
                 "fewer than %d replicas".formatted(status.replicationFactor()),
@@ -98,7 +106,9 @@ final class StatusReport {
             out.printf(
                     "  %d of these %s until other nodes have caught up%n",
                     single,
-                    awaitsReplicas ? "reject appends" : "acknowledge appends with a single copy");
+                    restore.contains(RestoreStatus.AWAITS_REPLICAS)
+                            ? "reject appends"
+                            : "acknowledge appends with a single copy");
         }
         list(
                 "leader keeps changing",
@@ -153,7 +163,8 @@ final class StatusReport {
     }
 
     /** Lists each partition that cannot commit once, under its cause. */
-    private void printQuorums(ReplicaProblems problems, boolean hasPlan, PrintWriter out) {
+    private void printQuorums(
+            ReplicaProblems problems, boolean hasPlan, boolean isCopyingRestore, PrintWriter out) {
         Set<Partition> leaderless = new HashSet<>(health.leaderlessPartitions());
         Map<QuorumState, List<Partition>> byCause = new EnumMap<>(QuorumState.class);
         for (Partition partition : status.partitions()) {
@@ -167,12 +178,16 @@ final class StatusReport {
             boolean hasQuorum = quorum == QuorumState.PRESENT;
             list(hasQuorum ? "no leader" : "no quorum", partitions, StatusReport::idOf, out);
             if (quorums.hasReportedQuorums()) {
-                out.println("  " + adviceFor(quorum, problems, hasPlan));
+                out.println("  " + adviceFor(quorum, problems, hasPlan, isCopyingRestore));
             }
         });
     }
 
-    private static String adviceFor(QuorumState quorum, ReplicaProblems problems, boolean hasPlan) {
+    private static String adviceFor(
+            QuorumState quorum,
+            ReplicaProblems problems,
+            boolean hasPlan,
+            boolean isCopyingRestore) {
         if (quorum == QuorumState.PRESENT) {
             return "enough replicas are up, and are electing a leader";
         }
@@ -182,7 +197,7 @@ final class StatusReport {
         return quorum != QuorumState.LOST && problems.hasCorruptReplica()
                 ? "too many replicas are down or offline. Start the nodes that are down, and follow"
                         + " the steps for corrupt data below"
-                : quorum.advice();
+                : quorum.advice(isCopyingRestore);
     }
 
     private void printMoves(PrintWriter out) {

@@ -11,6 +11,7 @@ import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.read.CheckpointStreamNaming;
+import io.sierra.storage.segment.SequenceJump;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.ChunkedBuffer;
@@ -184,7 +185,8 @@ final class CheckpointImporter {
             }
         });
         long count = events.values().stream().mapToLong(Long::longValue).sum();
-        return count == 0 ? "" : "up to %,d events: %s".formatted(count, String.join(", ", names));
+        String amount = SequenceJump.fitsIn(count) ? "some" : "up to %,d".formatted(count);
+        return count == 0 ? "" : "%s events: %s".formatted(amount, String.join(", ", names));
     }
 
     /** Throws if a consumer had unprocessed events and has no own checkpoint in the target. */

@@ -77,6 +77,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     private long cutEvents;
 
     private @Nullable UUID lossId;
+    private OptionalLong deadlineHoldMillis = OptionalLong.empty();
     private boolean wasLastCutOfOneInstant;
 
     /** True if events of the store may have expired, as of the last cut. */
@@ -147,6 +148,10 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
             if (reply.entries().containsKey("loss")) {
                 lossId = uuid(reply, "loss");
             }
+            deadlineHoldMillis =
+                    reply.entries().containsKey("held_before")
+                            ? OptionalLong.of(reply.number("held_before"))
+                            : OptionalLong.empty();
             waitingSinceNanos = read(reply).ends().contains(-1L) ? since : null;
             if (waitingSinceNanos == null || System.nanoTime() - since > TIMEOUT.toNanos()) {
                 return reply;
@@ -158,6 +163,11 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     @Override
     public Optional<UUID> lastAcceptedLossId() {
         return Optional.ofNullable(lossId);
+    }
+
+    @Override
+    public OptionalLong deadlineHoldMillis() {
+        return deadlineHoldMillis;
     }
 
     private static long steadyMillis() {

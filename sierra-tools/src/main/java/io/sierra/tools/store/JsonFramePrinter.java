@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentCheckpoint;
+import io.sierra.storage.segment.SequenceJump;
 import io.sierra.tools.JsonPayloads;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -110,7 +111,8 @@ final class JsonFramePrinter implements SegmentFramePrinter {
             json.writeNumberField("partition", lost.partitionId());
             json.writeNumberField("last_log_index", lost.lastLogIndex());
             json.writeNumberField("first_sequence", lost.firstSequence());
-            json.writeNumberField("event_count", lost.endSequence() - lost.firstSequence());
+            long sequences = lost.endSequence() - lost.firstSequence();
+            json.writeNumberField("event_count", SequenceJump.fitsIn(sequences) ? 0 : sequences);
         }
         end();
     }

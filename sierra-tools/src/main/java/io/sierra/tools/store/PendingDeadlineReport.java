@@ -1,5 +1,6 @@
 package io.sierra.tools.store;
 
+import io.sierra.backup.restore.HeldDeadlines;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.deadline.PendingDeadline;
 import io.sierra.storage.engine.StoreEngine;
@@ -29,6 +30,12 @@ final class PendingDeadlineReport {
             Repeat the lost appends, and then release the deadlines with ERESTORE DEADLINES.\
             """;
 
+    private static final String STILL_HELD =
+            """
+            The deadlines that an earlier restore has held stay held, and all others fire.
+            Repeat the lost appends, and then release the deadlines with ERESTORE DEADLINES.\
+            """;
+
     /** How long the count may delay a restore. */
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -47,8 +54,8 @@ final class PendingDeadlineReport {
     private PendingDeadlineReport() {}
 
     /** Prints nothing if no deadline is pending. A failure to count does not fail the restore. */
-    static void print(Path directory, StoreMetadata meta, boolean areHeld, PrintWriter out) {
-        String advice = areHeld ? HELD : FIRING;
+    static void print(Path directory, StoreMetadata meta, HeldDeadlines held, PrintWriter out) {
+        String advice = adviceFor(held);
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(meta.partitionCount(), meta.bucketCount())
@@ -71,10 +78,18 @@ final class PendingDeadlineReport {
     }
 
     /** For a promotion, which must not wait for the catalog. */
-    static void printWithoutCount(boolean areHeld, PrintWriter out) {
+    static void printWithoutCount(HeldDeadlines held, PrintWriter out) {
         out.printf(
                 "The store may have pending deadlines, which a promotion does not count.%n%s%n",
-                areHeld ? HELD : FIRING);
+                adviceFor(held));
+    }
+
+    private static String adviceFor(HeldDeadlines held) {
+        return switch (held) {
+            case NONE -> FIRING;
+            case INHERITED -> STILL_HELD;
+            case ALL -> HELD;
+        };
     }
 
     private void count(EventReader reader, long[] watermarks) throws IOException {

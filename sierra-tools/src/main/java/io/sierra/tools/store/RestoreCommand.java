@@ -348,10 +348,10 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
                     outcome.startId(), directory, result.events(), manifest.lengthBytes(), seconds);
         }
         if (result.hasDeadlineRecords() && result.isPromotion()) {
-            PendingDeadlineReport.printWithoutCount(result.holdsDeadlines(), out);
+            PendingDeadlineReport.printWithoutCount(result.heldDeadlines(), out);
         } else if (result.hasDeadlineRecords()) {
             PendingDeadlineReport.print(
-                    directory, result.manifest().store(), result.holdsDeadlines(), out);
+                    directory, result.manifest().store(), result.heldDeadlines(), out);
         }
         RevokedUserReport.print(result.users(), out);
         if (!isDrill && skipLaterDeletions) {

@@ -28,10 +28,7 @@ final class RestoreStateCommand extends EventLoopCommand {
         if (request.count() == 1) {
             write(client.node().restoreState(), client.replyWriter());
         } else if (hasOneWord && request.isKeyword(1, "ONECOPY")) {
-            change(
-                    client,
-                    RestoreState::withReplicaWaitEnded,
-                    "accepts appends with a single copy");
+            change(client, RestoreState::withFirstCopyWaived, "accepts appends with a single copy");
         } else if (hasOneWord && request.isKeyword(1, "DEADLINES")) {
             change(client, RestoreState::withOldDeadlinesEnabled, "fires its restored deadlines");
         } else if (hasOneWord && request.isKeyword(1, "UNSEAL")) {

@@ -40,7 +40,7 @@ export function serverProblems(fields) {
         ...inPart('partitions',
             number('restore_awaits_replicas') > 0
                 && 'The store was restored, and each partition rejects appends until a majority of its replicas have its events. '
-                    + 'Start the other nodes. To accept appends with a single copy instead, run ERESTORE ONECOPY.',
+                    + 'Start the other nodes. If a disk is lost, follow sierradb cluster status. To accept appends with a single copy instead, run ERESTORE ONECOPY.',
             partitions('cluster_partitions_without_leader', 'without a leader. Appends to these partitions fail'),
             partitions('cluster_partitions_without_majority', 'without a quorum'),
             partitions('partitions_failed', nodes.length === 0 ? 'offline' : 'offline on this node'),

@@ -454,7 +454,7 @@ final class FeedCommandTest {
 
         assertThat(client.error("EFEED", "AFTER", token))
                 .startsWith("DIVERGED")
-                .contains("has only 0", "empty token");
+                .contains("ends before sequence 0", "empty token");
         client.append("a", "A", "B", "C");
         assertThat(client.error("EFEED", "AFTER", token)).startsWith("DIVERGED sequence 1 ");
         String narrow =
