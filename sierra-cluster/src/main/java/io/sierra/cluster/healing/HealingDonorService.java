@@ -3,6 +3,7 @@ package io.sierra.cluster.healing;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.healing.HealingDonors;
 import io.sierra.storage.healing.HealingEntryDonor;
 import java.io.IOException;
 import java.util.List;
@@ -53,19 +54,32 @@ final class HealingDonorService {
      */
     void onRequest(int node, long number, MessageReader in) {
         if (waitingNodes.add(node)) {
-            thread.execute(() -> {
-                var _ = sender.send(node, answer(node, number, in));
-            });
+            thread.execute(() -> answer(node, number, in));
         }
     }
 
-    private byte[] answer(int node, long number, MessageReader in) {
+    private void answer(int node, long number, MessageReader in) {
+        HealingDonors.Reply reply;
         try {
-            return HealingMessages.encodeReply(
-                    number, donor.get().handleFetch(HealingMessages.decodeRequest(in)));
+            reply = fetch(node, in);
         } catch (IOException | RuntimeException e) {
             LOG.warn("cannot supply log entries to node {}: {}", node, e.toString());
-            return HealingMessages.encodeFailure(number, String.valueOf(e.getMessage()));
+            var _ =
+                    sender.send(
+                            node,
+                            HealingMessages.encodeFailure(number, String.valueOf(e.getMessage())));
+            return;
+        }
+        boolean isLarge = !reply.entries().isEmpty() && reply.entries().getLast().isLarge();
+        var _ =
+                isLarge
+                        ? sender.stream(node, HealingMessages.streamReply(number, reply))
+                        : sender.send(node, HealingMessages.encodeReply(number, reply));
+    }
+
+    private HealingDonors.Reply fetch(int node, MessageReader in) throws IOException {
+        try {
+            return donor.get().handleFetch(HealingMessages.decodeRequest(in));
         } finally {
             waitingNodes.remove(node);
         }

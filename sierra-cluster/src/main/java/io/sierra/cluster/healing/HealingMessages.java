@@ -3,7 +3,10 @@ package io.sierra.cluster.healing;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.StreamedMessage;
 import io.sierra.storage.healing.HealingDonors;
+import io.sierra.storage.read.OffHeapBytes;
+import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.util.List;
@@ -35,12 +38,26 @@ public final class HealingMessages {
     }
 
     static byte[] encodeReply(long number, HealingDonors.Reply reply) {
-        MessageWriter out =
-                begin(MessageKinds.HEALING_REPLY, number)
-                        .writeTypeCode(FOUND)
-                        .writeVarLong(reply.firstUncompactedTombstone());
+        MessageWriter out = beginReply(number, reply);
         out.writeList(reply.entries(), entry -> out.writeBytes(entry.frame()));
         return out.toBytes();
+    }
+
+    /** Like {@link #encodeReply}, but keeps the last entry, which is large, outside the heap. */
+    static StreamedMessage streamReply(long number, HealingDonors.Reply reply) {
+        List<EncodedEntry> entries = reply.entries();
+        MessageWriter head = beginReply(number, reply).writeVarLong(entries.size());
+        entries.subList(0, entries.size() - 1).forEach(entry -> head.writeBytes(entry.frame()));
+        head.writeVarLong(entries.getLast().lengthBytes());
+        OffHeapBytes last = new OffHeapBytes(entries.getLast().lengthBytes(), () -> {});
+        entries.getLast().copyTo(last.buffer());
+        return StreamedMessage.of(List.of(StoredBytes.of(head.toBytes()), last));
+    }
+
+    private static MessageWriter beginReply(long number, HealingDonors.Reply reply) {
+        return begin(MessageKinds.HEALING_REPLY, number)
+                .writeTypeCode(FOUND)
+                .writeVarLong(reply.firstUncompactedTombstone());
     }
 
     static byte[] encodeFailure(long number, String reason) {

@@ -11,6 +11,7 @@ import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.healing.HealingContext;
 import io.sierra.storage.healing.HealingOptions;
 import io.sierra.storage.healing.StoreHealer;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -120,6 +121,13 @@ public final class HealingService {
         } else {
             donors.onReply(node, in.readLong(), in);
         }
+    }
+
+    /** Handles a large reply, and retains nothing of the buffer. */
+    public void onLargeReply(int node, ByteBuffer message) {
+        MessageReader in = new MessageReader(message);
+        var _ = in.readTypeCode();
+        donors.onReply(node, in.readLong(), in);
     }
 
     /** Stops healing, which resumes at the next startup. */

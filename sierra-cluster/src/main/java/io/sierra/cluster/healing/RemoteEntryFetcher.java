@@ -26,9 +26,14 @@ final class RemoteEntryFetcher implements HealingDonors {
     private static final Duration RESEND_INTERVAL = Duration.ofMillis(500);
 
     private final HealingService.Peers peers;
-    private final PeerCalls<MessageReader> calls;
+    private final PeerCalls<Outcome> calls;
     private final long bytesPerSecond;
     private final BooleanSupplier isCancelled;
+
+    /** A decoded reply, which throws if it reports a failure. */
+    private interface Outcome {
+        Reply get() throws IOException;
+    }
 
     RemoteEntryFetcher(
             HealingService.Peers peers,
@@ -62,21 +67,21 @@ final class RemoteEntryFetcher implements HealingDonors {
     @Override
     public Reply fetch(int node, Request request) throws IOException {
         long start = System.nanoTime();
-        Reply reply = HealingMessages.decodeReply(exchange(node, request));
+        Reply reply = exchange(node, request).get();
         long bytes = reply.entries().stream().mapToLong(EncodedEntry::lengthBytes).sum();
         LockSupport.parkNanos(
                 start + TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond - System.nanoTime());
         return reply;
     }
 
-    private MessageReader exchange(int node, Request request) throws IOException {
+    private Outcome exchange(int node, Request request) throws IOException {
         long start = System.nanoTime();
         try (var call =
                 calls.open(node, number -> HealingMessages.encodeRequest(number, request))) {
             while (System.nanoTime() - start < TIMEOUT.toNanos()) {
                 requireDonor(node);
                 var _ = call.send();
-                MessageReader reply = call.await(RESEND_INTERVAL.toNanos());
+                Outcome reply = call.await(RESEND_INTERVAL.toNanos());
                 if (reply != null) {
                     return reply;
                 }
@@ -95,8 +100,21 @@ final class RemoteEntryFetcher implements HealingDonors {
         }
     }
 
-    /** Any thread. */
+    /** Decodes an awaited reply, and retains nothing of the message. Any thread. */
     void onReply(int node, long number, MessageReader in) {
-        calls.onReply(node, number, in);
+        if (calls.isInFlight(number)) {
+            calls.onReply(node, number, decode(in));
+        }
+    }
+
+    private static Outcome decode(MessageReader in) {
+        try {
+            Reply reply = HealingMessages.decodeReply(in);
+            return () -> reply;
+        } catch (IOException | RuntimeException e) {
+            return () -> {
+                throw e;
+            };
+        }
     }
 }

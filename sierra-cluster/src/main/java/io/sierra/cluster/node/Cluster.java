@@ -4,6 +4,7 @@ import io.sierra.cluster.consistency.ReadBarriers;
 import io.sierra.cluster.health.UserListTracker;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.remote.ControlService.GroupResponder;
+import io.sierra.cluster.routing.AppendMemory;
 import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
@@ -74,6 +75,9 @@ public interface Cluster {
 
     /** Sets what answers {@link #askGroups} on this node. */
     void setGroupResponder(GroupResponder responder);
+
+    /** Sets the memory budget of the appends that other nodes forward to this node. */
+    void setAppendMemory(AppendMemory memory);
 
     UserListTracker userListTracker();
 

@@ -38,8 +38,10 @@ import io.sierra.cluster.replica.ReplicaContext;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaMemoryLimits;
 import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.replica.ReplicationSender;
 import io.sierra.cluster.routing.AppendFeatureGate;
 import io.sierra.cluster.routing.AppendRouter;
+import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ReplicaLogGapReport;
 import io.sierra.cluster.transport.PeerTransport;
@@ -202,7 +204,10 @@ final class ClusterComponents {
                         options.nodeIndex(), store, manager, replicas, remote, transport::send);
         this.healing =
                 new HealingService(
-                        store, new HealingPeers(), transport::send, recoveryBytesPerSecond());
+                        store,
+                        new HealingPeers(),
+                        PeerMessageSender.of(transport),
+                        recoveryBytesPerSecond());
         shared.table().setLeaderChangeListener(this::onLeaderChanged);
         this.deadlines = newDeadlineService(device, deadlineOptions, monitors);
 
@@ -261,7 +266,7 @@ final class ClusterComponents {
         NodeIdentity identity = shared.identity();
         return new ReplicaContext(
                 new Member(identity.nodeIndex(), identity.incarnation()),
-                transport::send,
+                ReplicationSender.of(transport),
                 shared.table(),
                 this::onCommitted,
                 this::onLostData,
@@ -282,7 +287,7 @@ final class ClusterComponents {
                 known::leaderOf,
                 replicas::offer,
                 this::admits,
-                transport::send,
+                PeerMessageSender.of(transport),
                 visibility,
                 options.patience(),
                 runtime.nanoClock(),

@@ -22,6 +22,7 @@ import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.replica.ReplicaAgent;
 import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.replica.ReplicaStateView;
+import io.sierra.cluster.routing.AppendMemory;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
@@ -209,6 +210,11 @@ public final class ClusterNode implements Cluster {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    @Override
+    public void setAppendMemory(AppendMemory memory) {
+        components.router.setAppendMemory(memory);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.sierra.cluster.health.Heartbeat;
 import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.storage.read.OffHeapBytes;
 import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
 
@@ -61,6 +62,31 @@ record PeerMessageDispatcher(ClusterComponents components, LongSupplier nanoCloc
                 if (!components.cloning.isPending()) { // rule N1
                     components.replicas.onMessages(node, ByteBuffer.wrap(message));
                 }
+            }
+        }
+    }
+
+    @Override
+    public void onLargeMessage(int node, long incarnation, OffHeapBytes message) {
+        if (!components.manager.isAdmitted(node, incarnation)) {
+            message.close();
+            return;
+        }
+        components.monitors.heartbeats().onMessage(node, nanoClock.getAsLong());
+        byte kind = message.buffer().get();
+        boolean hasEntries = kind == MessageKinds.REPLICATE || kind == MessageKinds.FETCHED;
+        if (hasEntries && !components.cloning.isPending()) { // rule N1
+            components.replicas.onLargeMessage(node, message);
+            return;
+        }
+        try (message) {
+            switch (kind) {
+                case MessageKinds.REPLICATE, MessageKinds.FETCHED -> {}
+                case MessageKinds.APPEND -> components.router.onMessage(node, message.buffer());
+                case MessageKinds.READ_ANSWER -> components.remote.onLargeResponse(node, message);
+                case MessageKinds.HEALING_REPLY ->
+                        components.healing.onLargeReply(node, message.buffer());
+                default -> onMessage(node, incarnation, message.toArray());
             }
         }
     }

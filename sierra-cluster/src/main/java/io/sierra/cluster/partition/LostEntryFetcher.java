@@ -39,7 +39,8 @@ final class LostEntryFetcher {
         List<Entry> entries = DurableReplicaState.upTo(donor.match, previous, fetched.entries());
         return fetched.previous().index() == previous
                 && !entries.isEmpty()
-                && answers.put(donor.member, entries) == null;
+                && answers.put(donor.member, entries.stream().map(Entry::retained).toList())
+                        == null;
     }
 
     /**

@@ -23,6 +23,11 @@ public interface ReplicaLog {
         /** Returns the encoded size of this entry in a message. */
         int lengthBytes();
 
+        /** Returns a received entry in a form that outlives the handling of its message. */
+        default Entry retained() {
+            return this;
+        }
+
         /** Returns true for a lost run, whose term is only a lower bound (rule L1). */
         default boolean isLost() {
             return false;

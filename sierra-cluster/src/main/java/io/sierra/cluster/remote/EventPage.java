@@ -77,6 +77,13 @@ final class EventPage implements EventView {
     }
 
     static void write(EventView event, MessageWriter out) {
+        writeHead(event, out);
+        event.copyMetadata(out.ensureCapacity(event.metadataLengthBytes()));
+        event.copyPayload(out.ensureCapacity(event.payloadLengthBytes()));
+    }
+
+    /** Writes what precedes an event's metadata and payload. */
+    static void writeHead(EventView event, MessageWriter out) {
         byte[] name = event.storedName();
         out.ensureCapacity(HEADER_LENGTH)
                 .putLong(event.eventIdMostSignificantBits())
@@ -95,8 +102,6 @@ final class EventPage implements EventView {
                 .putInt(event.payloadLengthBytes());
         event.copyStreamId(out.ensureCapacity(event.streamIdLengthBytes()));
         out.ensureCapacity(name.length).put(name);
-        event.copyMetadata(out.ensureCapacity(event.metadataLengthBytes()));
-        event.copyPayload(out.ensureCapacity(event.payloadLengthBytes()));
     }
 
     static void writeSkipped(long first, long end, MessageWriter out) {

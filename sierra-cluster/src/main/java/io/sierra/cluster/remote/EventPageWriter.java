@@ -1,33 +1,39 @@
 package io.sierra.cluster.remote;
 
 import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.transport.StreamedMessage;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanSkipPolicy;
-import java.util.concurrent.Semaphore;
+import io.sierra.storage.read.StoredBytes;
+import java.util.Arrays;
+import java.util.List;
 
 /**
- * Writes the events of one response as an {@link EventPage}. Close it once the response is sent.
+ * Writes the events of one response as an {@link EventPage}. A large event ends the page, and is
+ * streamed from its segment. Close the writer once the response is sent.
  */
 final class EventPageWriter implements EventVisitor, AutoCloseable {
     private final MessageWriter out;
     private final long allowedBytes;
 
-    private final Semaphore largeResponses;
-    private boolean hasPermit;
+    /** The metadata and the payload of the large event, if there is one. */
+    private List<StoredBytes> contents = List.of();
+
+    /** Where {@link #contents} belong in {@link #out}. */
+    private int contentsOffset;
+
     private int rejectedBytes;
 
     /**
      * Creates a writer.
      *
      * @param allowedBytes the longest response for which the requesting node has memory
-     * @param largeResponses limits the large responses that this node builds at a time
      */
-    EventPageWriter(MessageWriter out, long allowedBytes, Semaphore largeResponses) {
+    EventPageWriter(MessageWriter out, long allowedBytes) {
 
         this.out = out;
         this.allowedBytes = allowedBytes;
-        this.largeResponses = largeResponses;
     }
 
     @Override
@@ -39,11 +45,10 @@ final class EventPageWriter implements EventVisitor, AutoCloseable {
             return false;
         }
         if (responseBytes > ReadResponse.SMALL_BYTES) {
-            largeResponses.acquireUninterruptibly();
-            hasPermit = true;
-            var _ =
-                    out.ensureCapacity(
-                            restBytes); // the final size, so that the response is never copied
+            EventPage.writeHead(event, out);
+            contentsOffset = out.lengthBytes();
+            contents = List.of(event.keepMetadata(), event.keepPayload());
+            return false;
         }
         EventPage.write(event, out);
         return out.lengthBytes() < RemoteReadService.PAGE_BYTES;
@@ -60,11 +65,25 @@ final class EventPageWriter implements EventVisitor, AutoCloseable {
         return rejectedBytes;
     }
 
+    boolean hasLargeEvent() {
+        return !contents.isEmpty();
+    }
+
+    /** Returns the finished response, which takes over the large event. */
+    StreamedMessage takeStreamedResponse() {
+        byte[] rest = out.toBytes();
+        List<StoredBytes> parts =
+                List.of(
+                        StoredBytes.of(Arrays.copyOf(rest, contentsOffset)),
+                        contents.getFirst(),
+                        contents.getLast(),
+                        StoredBytes.of(Arrays.copyOfRange(rest, contentsOffset, rest.length)));
+        contents = List.of();
+        return StreamedMessage.of(parts);
+    }
+
     @Override
     public void close() {
-        if (hasPermit) {
-            hasPermit = false;
-            largeResponses.release();
-        }
+        contents.forEach(StoredBytes::close);
     }
 }

@@ -395,6 +395,10 @@ final class RemoteReadClient implements AutoCloseable {
         calls.onReply(node, in.readLong(), ReadResponse.read(in));
     }
 
+    boolean awaitsResponse(long number) {
+        return calls.isInFlight(number);
+    }
+
     /** Fails all requests in flight to a node. */
     void onGone(int node) {
         calls.onNodeDown(node);

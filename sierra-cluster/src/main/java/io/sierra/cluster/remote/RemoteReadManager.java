@@ -9,6 +9,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.OffHeapBytes;
 import java.time.Duration;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -146,6 +147,15 @@ public final class RemoteReadManager implements AutoCloseable {
             }
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a message from node {}: {}", node, e.toString());
+        }
+    }
+
+    /** Copies a large response to the heap, unless its request has given up its reservation. */
+    public void onLargeResponse(int node, OffHeapBytes message) {
+        MessageReader in = new MessageReader(message.buffer());
+        var _ = in.readTypeCode();
+        if (others.awaitsResponse(in.readLong())) {
+            onMessage(node, message.toArray());
         }
     }
 

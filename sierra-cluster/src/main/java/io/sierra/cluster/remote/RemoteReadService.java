@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
@@ -49,9 +48,6 @@ final class RemoteReadService implements AutoCloseable {
     private final PeerMessageSender sender;
     private final int partitionCount;
     private final ThreadPoolExecutor threads;
-
-    /** Large responses are built one at a time; the transport bounds those that await sending. */
-    private final Semaphore largeResponses = new Semaphore(1);
 
     private final ColdReadPool archiveThreads =
             new ColdReadPool(
@@ -108,8 +104,13 @@ final class RemoteReadService implements AutoCloseable {
                 ReadResponse.begin(number)
                         .writeTypeCode(
                                 request.hasStart() ? ReadResponse.FOUND_SINCE : ReadResponse.FOUND);
-        try (EventPageWriter page = new EventPageWriter(found, allowedBytes, largeResponses)) {
-            send(node, buildResponse(request, number, found, page));
+        try (EventPageWriter page = new EventPageWriter(found, allowedBytes)) {
+            MessageWriter response = buildResponse(request, number, found, page);
+            if (response.equals(found) && page.hasLargeEvent()) {
+                var _ = sender.stream(node, page.takeStreamedResponse());
+            } else {
+                send(node, response);
+            }
         } catch (ReaderPoolGuard.InArchiveException _) {
             archiveThreads.submit(
                     () -> answer(node, number, request, allowedBytes),

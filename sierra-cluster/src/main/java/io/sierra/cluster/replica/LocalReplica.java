@@ -40,7 +40,7 @@ final class LocalReplica implements ReplicaActions {
     private BucketStore store;
     private final StoreBackedLog log;
     private final ReplicaStateTable table;
-    private final MessageBatcher messages;
+    private final ReplicaMessageSender messages;
     private final AppendResultHandler answers;
     private final AdaptiveTimeouts timeouts;
     private final LongConsumer onForgotten;
@@ -132,7 +132,7 @@ final class LocalReplica implements ReplicaActions {
         this.store = store;
         this.log = new StoreBackedLog(partitionId, store, context.limits().recentBytes());
         this.table = context.table();
-        this.messages = messages;
+        this.messages = new ReplicaMessageSender(partitionId, self, log, messages);
         this.answers = answers;
         this.timeouts = timeouts;
         this.onForgotten = context.onForgotten();
@@ -598,10 +598,7 @@ final class LocalReplica implements ReplicaActions {
 
     @Override
     public void send(Member to, ReplicationMessage message) {
-        messages.add(
-                to.node(),
-                new MessageCodec.Envelope(
-                        partitionId, self.incarnation(), to.incarnation(), message));
+        messages.send(to, message);
     }
 
     @Override
@@ -643,6 +640,7 @@ final class LocalReplica implements ReplicaActions {
         waitsForArchive = false;
         readIndexRequests.forEach(request -> request.receiver.accept(ReplicaManager.NO_END));
         readIndexRequests.clear();
+        store.clearAppendCaches(partitionId); // they retain the events of the uncommitted appends
         reopenedAt = 0;
         cachedTerm = 0;
     }

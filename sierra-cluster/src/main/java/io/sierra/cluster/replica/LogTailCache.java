@@ -4,7 +4,9 @@ import io.sierra.cluster.partition.ReplicaLog;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Caches the tail of a partition's log: entries not yet on disk and, on a leader, the entries that
@@ -14,8 +16,8 @@ import java.util.function.UnaryOperator;
 final class LogTailCache {
     private final long maxBytes;
 
-    /** The cached entries, starting at position {@link #start}; earlier elements are evicted. */
-    private final List<ReplicatedEntry> entries = new ArrayList<>();
+    /** The cached entries, starting at position {@link #start}; earlier elements are null. */
+    private final List<@Nullable ReplicatedEntry> entries = new ArrayList<>();
 
     private int start;
 
@@ -37,19 +39,26 @@ final class LogTailCache {
             firstIndex = logIndex;
         } else {
             while (firstIndex + size() > logIndex) {
-                bytes -= entries.removeLast().lengthBytes();
+                bytes -= Objects.requireNonNull(entries.removeLast()).heapBytes();
             }
         }
         entries.add(entry);
-        bytes += entry.lengthBytes();
+        bytes += entry.heapBytes();
     }
 
     /** Replaces each entry with an equivalent one, such as a copy without erased contents. */
     void replaceAll(UnaryOperator<ReplicatedEntry> replacement) {
         for (int i = start; i < entries.size(); i++) {
-            ReplicatedEntry entry = replacement.apply(entries.get(i));
-            bytes += entry.lengthBytes() - entries.set(i, entry).lengthBytes();
+            ReplicatedEntry old = Objects.requireNonNull(entries.get(i));
+            ReplicatedEntry entry = replacement.apply(old);
+            entries.set(i, entry);
+            bytes += entry.heapBytes() - old.heapBytes();
         }
+    }
+
+    /** Returns true if any entry only refers to its frame in a segment. */
+    boolean hasReference() {
+        return entries.stream().anyMatch(entry -> entry != null && entry.encoded().isReference());
     }
 
     void clear() {
@@ -67,7 +76,7 @@ final class LogTailCache {
     }
 
     private ReplicatedEntry at(long logIndex) {
-        return entries.get(start + (int) (logIndex - firstIndex));
+        return Objects.requireNonNull(entries.get(start + (int) (logIndex - firstIndex)));
     }
 
     /** Returns entries from an index on, up to {@code maxMessageBytes} but at least one. */
@@ -88,7 +97,8 @@ final class LogTailCache {
     /** After a disk write, evicts fully replicated entries, then the oldest over the size limit. */
     void onWritten(long sharedIndex) {
         while (size() > 0 && (firstIndex <= sharedIndex || bytes > maxBytes)) {
-            bytes -= entries.get(start).lengthBytes();
+            bytes -= at(firstIndex).heapBytes();
+            entries.set(start, null);
             start++;
             firstIndex++;
         }

@@ -1,5 +1,6 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.cluster.transport.StreamedMessage;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -38,6 +39,15 @@ final class MessageBatcher {
             batchesByNode.put(node, batch);
         }
         MessageCodec.write(envelope, batch);
+    }
+
+    /** Sends a large message at once, after the node's buffered messages. */
+    void stream(int node, StreamedMessage message) {
+        ByteBuffer batch = batchesByNode.get(node);
+        if (batch != null && batch.position() > 0) {
+            send(node, batch);
+        }
+        links.stream(node, message);
     }
 
     private static ByteBuffer grow(@Nullable ByteBuffer batch, int length) {

@@ -14,11 +14,15 @@ import io.sierra.cluster.partition.ReplicationMessage.Promise;
 import io.sierra.cluster.partition.ReplicationMessage.Round;
 import io.sierra.cluster.partition.TermIndex;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.StreamedMessage;
+import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.segment.EncodedEntry;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the messages of the replication protocol, in little-endian order. Each starts
@@ -84,6 +88,52 @@ final class MessageCodec {
         }
     }
 
+    /**
+     * Encodes a message with entries like {@link #write}, without copying the entries.
+     *
+     * @param frames opens the frame of an entry, or returns null
+     * @return null if a frame cannot be opened
+     */
+    static @Nullable StreamedMessage stream(
+            Envelope envelope, Function<EncodedEntry, @Nullable List<StoredBytes>> frames) {
+        List<ReplicaLog.Entry> entries =
+                envelope.message instanceof Append append
+                        ? append.entries()
+                        : ((Fetched) envelope.message).entries();
+        Envelope empty =
+                new Envelope(
+                        envelope.partitionId,
+                        envelope.fromIncarnation,
+                        envelope.toIncarnation,
+                        withoutEntries(envelope.message));
+        ByteBuffer head = buffer(lengthOf(empty));
+        write(empty, head);
+        head.putInt(
+                head.capacity() - Integer.BYTES, entries.size()); // the entries are the last field
+        List<StoredBytes> parts = new ArrayList<>(List.of(StoredBytes.of(head.array())));
+        for (ReplicaLog.Entry entry : entries) {
+            List<StoredBytes> frame = frames.apply(((ReplicatedEntry) entry).encoded());
+            if (frame == null) {
+                parts.forEach(StoredBytes::close);
+                return null;
+            }
+            parts.add(
+                    StoredBytes.of(
+                            buffer(Integer.BYTES).putInt(StreamedMessage.lengthOf(frame)).array()));
+            parts.addAll(frame);
+        }
+        return StreamedMessage.of(parts);
+    }
+
+    private static ReplicationMessage withoutEntries(ReplicationMessage message) {
+        return switch (message) {
+            case Append it ->
+                    new Append(it.term(), it.round(), it.previous(), List.of(), it.watermark());
+            case Fetched it -> new Fetched(it.term(), it.previous(), List.of(), it.last());
+            default -> message;
+        };
+    }
+
     private static byte kindOf(ReplicationMessage message) {
         return switch (message) {
             case Probe _ -> MessageKinds.PROBE;
@@ -140,7 +190,10 @@ final class MessageCodec {
         }
     }
 
-    /** Decodes the next message; throws a {@link RuntimeException} if it is malformed. */
+    /**
+     * Decodes the next message, whose large entries are views of the source. Throws a {@link
+     * RuntimeException} if the message is malformed.
+     */
     static Envelope read(ByteBuffer source) {
         ByteBuffer bytes = source.order(ByteOrder.LITTLE_ENDIAN);
         byte kind = bytes.get();
@@ -200,10 +253,16 @@ final class MessageCodec {
         int count = bytes.getInt();
         List<ReplicaLog.Entry> entries = new ArrayList<>(Math.min(count, bytes.remaining()));
         for (int i = 0; i < count; i++) {
-            byte[] frame = new byte[bytes.getInt()];
-            bytes.get(frame);
-            entries.add(new ReplicatedEntry(new EncodedEntry(frame)));
+            entries.add(new ReplicatedEntry(entry(bytes.getInt(), bytes)));
         }
         return entries;
+    }
+
+    private static EncodedEntry entry(int lengthBytes, ByteBuffer bytes) {
+        int start = bytes.position();
+        bytes.position(start + lengthBytes);
+        return lengthBytes > EncodedEntry.LARGE_BYTES
+                ? EncodedEntry.viewOf(bytes.slice(start, lengthBytes))
+                : EncodedEntry.copyOf(bytes, start);
     }
 }

@@ -17,6 +17,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.concurrent.TimeSlice;
+import io.sierra.storage.read.OffHeapBytes;
 import io.sierra.storage.write.BackPressureCounts.Cause;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,6 +68,9 @@ public final class ReplicaAgent implements Runnable {
     private final @Nullable BucketReplicas[] bucketsById;
     private final Mailbox mailbox = new Mailbox(MAILBOX_CAPACITY);
     private final AtomicLong messageBytes = new AtomicLong();
+
+    /** Counted apart from {@link #messageBytes}, so that neither kind displaces the other. */
+    private final AtomicLong largeMessageBytes = new AtomicLong();
 
     /** Counted down when all leadership transfers have completed or timed out. */
     private final CountDownLatch handedOver = new CountDownLatch(1);
@@ -204,19 +208,41 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
+    /** Queues a message of any size while less than the limit is queued. Closes its buffer. */
+    void receiveLarge(int node, MessageCodec.Envelope envelope, OffHeapBytes buffer) {
+        int lengthBytes = buffer.lengthBytes();
+        if (largeMessageBytes.getAndAdd(lengthBytes) >= maxMessageBytes) {
+            largeMessageBytes.addAndGet(-lengthBytes);
+            buffer.close();
+            return; // the sender will resend it
+        }
+        long arrival = clock.read();
+        mailbox.execute(() -> {
+            largeMessageBytes.addAndGet(-lengthBytes);
+            timeouts.onDelay(clock.time() - arrival);
+            try (buffer) {
+                onLiveMessage(node, envelope, lengthBytes);
+            }
+        });
+    }
+
     private void onReceived(int node, MessageCodec.Envelope envelope) {
         int lengthBytes = MessageCodec.lengthOf(envelope);
         if (history.mustQueue(envelope)) {
             messageBytes.addAndGet(lengthBytes);
             history.add(new CatchUpMessageQueue.Received(node, envelope, lengthBytes));
         } else {
-            history.removeAll(envelope.partitionId()).forEach(this::onHistory);
-            batchBytes += lengthBytes;
-            hasLiveInput |=
-                    !(envelope.message() instanceof ReplicationMessage.Append append
-                            && append.entries().isEmpty());
-            onMessage(node, envelope);
+            onLiveMessage(node, envelope, lengthBytes);
         }
+    }
+
+    private void onLiveMessage(int node, MessageCodec.Envelope envelope, int lengthBytes) {
+        history.removeAll(envelope.partitionId()).forEach(this::onHistory);
+        batchBytes += lengthBytes;
+        hasLiveInput |=
+                !(envelope.message() instanceof ReplicationMessage.Append append
+                        && append.entries().isEmpty());
+        onMessage(node, envelope);
     }
 
     private void onHistory(CatchUpMessageQueue.Received message) {

@@ -10,6 +10,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.OffHeapBytes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,8 +99,7 @@ public final class ReplicaManager {
         try {
             while (messages.hasRemaining()) {
                 MessageCodec.Envelope envelope = MessageCodec.read(messages);
-                if (envelope.toIncarnation() == self.incarnation()
-                        && partitioning.hasPartition(envelope.partitionId())) {
+                if (isForThisNode(envelope)) {
                     received.computeIfAbsent(
                                     agentOf(envelope.partitionId()), _ -> new ArrayList<>())
                             .add(envelope);
@@ -109,6 +109,28 @@ public final class ReplicaManager {
             LOG.warn("cannot decode a message from node {}: {}", node, e.toString());
         }
         received.forEach((agent, envelopes) -> agent.receive(node, envelopes, length));
+    }
+
+    /** Dispatches a large message, which is never batched, and closes it once it is handled. */
+    public void onLargeMessage(int node, OffHeapBytes message) {
+        MessageCodec.Envelope envelope;
+        try {
+            envelope = MessageCodec.read(message.buffer());
+        } catch (RuntimeException e) {
+            LOG.warn("cannot decode a message from node {}: {}", node, e.toString());
+            message.close();
+            return;
+        }
+        if (isForThisNode(envelope)) {
+            agentOf(envelope.partitionId()).receiveLarge(node, envelope, message);
+        } else {
+            message.close();
+        }
+    }
+
+    private boolean isForThisNode(MessageCodec.Envelope envelope) {
+        return envelope.toIncarnation() == self.incarnation()
+                && partitioning.hasPartition(envelope.partitionId());
     }
 
     /** Gives all replicas a new member identity, which keeps their logs but voids votes (M5). */

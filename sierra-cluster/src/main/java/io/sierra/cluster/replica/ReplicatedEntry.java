@@ -44,4 +44,13 @@ record ReplicatedEntry(EncodedEntry encoded) implements ReplicaLog.Entry {
     public int lengthBytes() {
         return encoded.lengthBytes();
     }
+
+    @Override
+    public ReplicaLog.Entry retained() {
+        return new ReplicatedEntry(encoded.onHeap());
+    }
+
+    int heapBytes() {
+        return encoded.heapBytes();
+    }
 }

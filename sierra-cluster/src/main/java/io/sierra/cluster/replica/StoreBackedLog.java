@@ -10,6 +10,7 @@ import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.io.FileDescriptorExhaustionBackoff;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import java.io.IOException;
@@ -105,6 +106,9 @@ final class StoreBackedLog implements ReplicaLog {
         store = reopened;
         logs = reopened.replicatedLogs();
         erasuresAdded = -1;
+        if (recent.hasReference()) {
+            recent.clear(); // the frames may have moved
+        }
     }
 
     private VoterConfiguration decodeConfiguration() {
@@ -322,6 +326,21 @@ final class StoreBackedLog implements ReplicaLog {
         return withoutErased(entries);
     }
 
+    /** Returns the parts of an entry's frame, which the caller must close; null if unavailable. */
+    @Nullable List<StoredBytes> openForSending(EncodedEntry entry) {
+        if (!entry.isReference()) {
+            return List.of(StoredBytes.of(entry.frame()));
+        }
+        if (!logs.tryWrite()) {
+            return null;
+        }
+        List<StoredBytes> frame = logs.openForSending(entry);
+        if (frame == null) {
+            recent.clear(); // the next attempt searches the segments
+        }
+        return frame;
+    }
+
     /** Takes the replica out of replication, because it cannot read its own log. */
     private List<EncodedEntry> fail(long index, String reason) {
         readFailure = "entry %d cannot be read: %s".formatted(index, reason);
@@ -371,7 +390,8 @@ final class StoreBackedLog implements ReplicaLog {
                         e);
                 return MISFIT;
             }
-            noteAdded(replicated.encoded());
+            EncodedEntry added = replicated.encoded();
+            noteAdded(added.isLarge() ? logs.referenceTo(added) : added);
             written++;
         }
         return written;

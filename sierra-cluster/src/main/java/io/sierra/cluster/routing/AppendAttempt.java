@@ -41,9 +41,14 @@ final class AppendAttempt extends RoutedAppend {
         return append.reportsIdConflictLast();
     }
 
-    byte[] toBytes() {
-        return new AppendForwardingMessage.Append(
-                        seriesId(), step(), number(), append.command(), reportsIdConflictLast())
-                .toBytes();
+    /** Forwards this attempt; returns false if the message was dropped on this node. */
+    boolean forward(PeerMessageSender sender) {
+        var message =
+                new AppendForwardingMessage.Append(
+                        seriesId(), step(), number(), append.command(), reportsIdConflictLast());
+        StreamedAppend streamed = append.streamed();
+        return streamed == null
+                ? sender.send(node, message.toBytes())
+                : sender.stream(node, streamed.messageOf(message));
     }
 }

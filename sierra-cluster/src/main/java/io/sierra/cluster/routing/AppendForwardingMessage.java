@@ -2,8 +2,10 @@ package io.sierra.cluster.routing;
 
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -29,16 +31,55 @@ sealed interface AppendForwardingMessage {
             boolean reportsIdConflictLast)
             implements AppendForwardingMessage {
         byte[] toBytes() {
-            MessageWriter out = new MessageWriter(ForwardedAppendCodec.lengthBytes(command));
+
+            MessageWriter out =
+                    new MessageWriter(
+                            Math.toIntExact(
+                                    ForwardedAppendCodec.lengthBytes(
+                                            command.events(), command.checks())));
+            writeHead(out);
+            ForwardedAppendCodec.write(command, out);
+            writeTail(out);
+            return out.toBytes();
+        }
+
+        /** Writes what precedes the command. */
+        void writeHead(MessageWriter out) {
             out.writeTypeCode(MessageKinds.APPEND)
                     .writeLong(series)
                     .writeVarLong(step)
                     .writeVarLong(number);
-            ForwardedAppendCodec.write(command, out);
+        }
+
+        /** Writes what follows the command. */
+        void writeTail(MessageWriter out) {
             if (reportsIdConflictLast) {
                 out.writeTypeCode(1);
             }
-            return out.toBytes();
+        }
+    }
+
+    /**
+     * What the leader needs to admit or reject an {@link Append} without decoding its events.
+     *
+     * @param heapBytes the memory that the decoded append needs
+     */
+    record AppendHead(
+            long series, long step, long number, PartitionKey partitionKey, long heapBytes) {
+        /** The objects of a decoded event. */
+        private static final long EVENT_OVERHEAD_BYTES = 160;
+
+        static AppendHead read(ByteBuffer message) {
+            MessageReader in = new MessageReader(message);
+            var _ = in.readTypeCode();
+            long series = in.readLong();
+            long step = in.readVarLong();
+            long number = in.readVarLong();
+            int code = in.readTypeCode();
+            PartitionKey key = in.readPartitionKey();
+            long overheadBytes =
+                    EVENT_OVERHEAD_BYTES * ForwardedAppendCodec.readEventCount(code, in);
+            return new AppendHead(series, step, number, key, message.remaining() + overheadBytes);
         }
     }
 
@@ -74,6 +115,10 @@ sealed interface AppendForwardingMessage {
 
     /** Decodes a message; throws {@link IllegalArgumentException} if it is malformed or unknown. */
     static AppendForwardingMessage read(byte[] message) {
+        return read(ByteBuffer.wrap(message));
+    }
+
+    static AppendForwardingMessage read(ByteBuffer message) {
         MessageReader in = new MessageReader(message);
         try {
             int code = in.readTypeCode();

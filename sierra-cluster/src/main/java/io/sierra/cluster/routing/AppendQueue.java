@@ -25,6 +25,12 @@ final class AppendQueue {
     /** Time without a response after which appends are resent to the current leader. */
     static final long RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** Each megabyte of an append extends that time, because it is sent twice and written. */
+    private static final long TIMEOUT_NANOS_PER_MEGABYTE = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** Spaces the retries of a large append, each of which takes the link's time. */
+    private static final long RETRY_NANOS_PER_MEGABYTE = TimeUnit.MILLISECONDS.toNanos(10);
+
     private final int partitionId;
     private final int bucketId;
     private final int ownNode;
@@ -43,6 +49,11 @@ final class AppendQueue {
 
     /** Whether the leader has validated an append of this series, which allows pipelining. */
     private boolean isLeaderProven;
+
+    /**
+     * Number of the last large append forwarded in this series, which later ones would overtake.
+     */
+    private long lastStreamedNumber = -1;
 
     /** Whether attempts are suspended until the next tick or leader change. */
     private boolean isBackingOff;
@@ -109,7 +120,9 @@ final class AppendQueue {
             isBackingOff = false;
             beginSeries();
         }
-        boolean maySend = isLeaderProven || appends.first() >= nextNumber;
+        boolean maySend =
+                (isLeaderProven && appends.first() > lastStreamedNumber)
+                        || appends.first() >= nextNumber;
         PendingClientAppend append =
                 leader == LeaderLookup.NONE || isBackingOff || !maySend
                         ? null
@@ -124,6 +137,9 @@ final class AppendQueue {
         nextStep++;
         nextNumber = append.number() + 1;
         append.onAttempt(attempt);
+        if (leader != ownNode && append.streamed() != null) {
+            lastStreamedNumber = append.number();
+        }
         return attempt;
     }
 
@@ -137,6 +153,7 @@ final class AppendQueue {
         series = new OrderedAppendSeries(series.seriesId() + 1);
         nextStep = 0;
         nextNumber = appends.first();
+        lastStreamedNumber = -1;
         isLeaderProven = false;
     }
 
@@ -165,6 +182,21 @@ final class AppendQueue {
         return null;
     }
 
+    /**
+     * Records that an attempt has stored its events, and returns like {@link #onResult}. This also
+     * settles a large append that has been resent since, for whose copy the leader may lack memory.
+     */
+    synchronized @Nullable PendingClientAppend onStored(long seriesOfAttempt, long number) {
+        PendingClientAppend append = appends.get(number);
+        if (append != null
+                && append.streamed() != null
+                && append.hasEarlierAttemptIn(seriesOfAttempt)) {
+            appends.remove(append);
+            return append;
+        }
+        return onResult(seriesOfAttempt, number, RetryDecision.DECIDED);
+    }
+
     /** Resumes attempts, one at a time until the leader has validated an append. */
     synchronized void onLeaderChanged() {
         isBackingOff = false;
@@ -180,8 +212,8 @@ final class AppendQueue {
 
     /** Schedules retries, and removes and returns the appends that have timed out. */
     synchronized List<PendingClientAppend> onTick(long nowNanos) {
-        isBackingOff = false;
         PendingClientAppend oldest = appends.oldest();
+        isBackingOff = isBackingOff && oldest != null && isTooSoonToRetry(oldest, nowNanos);
         if (oldest == null) {
             needsTicks = false;
             return List.of();
@@ -192,13 +224,21 @@ final class AppendQueue {
         return removeWhile(append -> append.isExpired(nowNanos));
     }
 
+    private static boolean isTooSoonToRetry(PendingClientAppend append, long nowNanos) {
+        AppendAttempt last = append.lastAttempt();
+        return last != null
+                && append.megabytes() > 0
+                && nowNanos - last.startNanos() < append.megabytes() * RETRY_NANOS_PER_MEGABYTE;
+    }
+
     /** Returns true if a remote leader's response is overdue. Local attempts are never lost. */
     private boolean isOverdue(PendingClientAppend append, long nowNanos) {
         AppendAttempt last = append.lastAttempt();
         return leader != ownNode
                 && last != null
                 && last.seriesId() == series.seriesId()
-                && nowNanos - last.startNanos() >= RESPONSE_TIMEOUT_NANOS;
+                && nowNanos - last.startNanos()
+                        >= RESPONSE_TIMEOUT_NANOS + append.megabytes() * TIMEOUT_NANOS_PER_MEGABYTE;
     }
 
     /** Rejects further appends, and returns the appends that are still unanswered. */

@@ -1,5 +1,6 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
@@ -8,6 +9,8 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.concurrent.Published;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -55,6 +58,7 @@ public final class AppendRouter implements AutoCloseable {
     @Published private volatile boolean needsTicks;
 
     @Published private volatile boolean closed;
+    @Published private volatile AppendMemory memory = AppendMemory.UNLIMITED;
 
     /**
      * Creates the router of a node.
@@ -163,7 +167,7 @@ public final class AppendRouter implements AutoCloseable {
         if (attempt.node() == ownNode) {
             return localAppends.offer(attempt);
         }
-        boolean sent = sender.send(attempt.node(), attempt.toBytes());
+        boolean sent = attempt.forward(sender);
         return sent ? null : new Failure.NoLeader(attempt.partitionId());
     }
 
@@ -180,23 +184,29 @@ public final class AppendRouter implements AutoCloseable {
 
     /** Handles another router's message. Out-of-order delivery is safe, but causes a retry. */
     public void onMessage(int fromNode, byte[] message) {
-        AppendForwardingMessage content;
+        onMessage(fromNode, ByteBuffer.wrap(message));
+    }
+
+    /** Like {@link #onMessage(int, byte[])}. Retains nothing of the buffer. */
+    public void onMessage(int fromNode, ByteBuffer message) {
         try {
-            content = AppendForwardingMessage.read(message);
-        } catch (IllegalArgumentException e) {
-            LOG.warn("cannot decode a message from node {}: {}", fromNode, e.toString());
-            return;
-        }
-        switch (content) {
-            case AppendForwardingMessage.Append append ->
-                    forwardingNodes
-                            .computeIfAbsent(fromNode, this::newForwardingNode)
-                            .onAppend(append);
-            case AppendForwardingMessage.ResponseBatch(var answers) -> {
+            if (message.hasRemaining() && message.get(message.position()) == MessageKinds.APPEND) {
+                forwardingNodes
+                        .computeIfAbsent(fromNode, this::newForwardingNode)
+                        .onAppend(message, memory);
+            } else if (AppendForwardingMessage.read(message)
+                    instanceof AppendForwardingMessage.ResponseBatch(var answers)) {
                 answers.forEach(this::onAnswer);
                 answers.forEach(answer -> sendAttempts(queues.get(answer.partitionId())));
             }
+        } catch (IllegalArgumentException | BufferUnderflowException e) {
+            LOG.warn("cannot decode a message from node {}: {}", fromNode, e.toString());
         }
+    }
+
+    /** Sets the budget of the appends that other nodes forward from now on. */
+    public void setAppendMemory(AppendMemory budget) {
+        memory = budget;
     }
 
     private ForwardedAppendHandler newForwardingNode(int node) {
@@ -214,9 +224,12 @@ public final class AppendRouter implements AutoCloseable {
     private void onAnswer(AppendForwardingMessage.Response answer) {
         int partitionId = answer.partitionId();
         AppendResult result = answer.result();
+        AppendQueue queue = queues.get(partitionId);
         PendingClientAppend append =
-                queues.get(partitionId)
-                        .onResult(answer.series(), answer.number(), RetryDecision.of(result));
+                result instanceof AppendResult.Appended
+                        ? queue.onStored(answer.series(), answer.number())
+                        : queue.onResult(
+                                answer.series(), answer.number(), RetryDecision.of(result));
         if (append == null) {
             return;
         }

@@ -22,22 +22,29 @@ final class ForwardedAppendCodec {
 
     private ForwardedAppendCodec() {}
 
-    /** Returns a generous estimate of the number of bytes that {@link #write} produces. */
-    static int lengthBytes(Command.Write command) {
-        long length = EVENT_BYTES * (1L + command.checks().size());
-        for (NewEvent event : command.events()) {
+    /** Returns a generous estimate of the encoded length of a command. */
+    static long lengthBytes(List<NewEvent> events, List<StreamCheck> checks) {
+        long length = EVENT_BYTES * (1L + checks.size());
+        for (NewEvent event : events) {
             length += EVENT_BYTES;
             length += (long) event.name().length + event.payload().length + event.metadata().length;
         }
-        return Math.toIntExact(length);
+        return length;
     }
 
     static void write(Command.Write command, MessageWriter out) {
+        writeHead(command, out);
         switch (command) {
-            case Command.Append(PartitionKey key, NewEvent event) -> {
-                out.writeTypeCode(APPEND).writePartitionKey(key);
-                write(event, out);
-            }
+            case Command.Append append -> writeEvent(append.event(), out);
+            case Command.AppendMany many -> many.events().forEach(event -> writeEvent(event, out));
+        }
+    }
+
+    /** Writes everything that precedes the events. */
+    static void writeHead(Command.Write command, MessageWriter out) {
+        switch (command) {
+            case Command.Append append ->
+                    out.writeTypeCode(APPEND).writePartitionKey(append.partitionKey());
             case Command.AppendMany(
                             PartitionKey key,
                             List<NewEvent> events,
@@ -47,9 +54,19 @@ final class ForwardedAppendCodec {
                 if (!checks.isEmpty()) {
                     out.writeList(checks, check -> write(check, out));
                 }
-                out.writeList(events, event -> write(event, out));
+                out.writeVarLong(events.size());
             }
         }
+    }
+
+    /**
+     * Reads what {@link #writeHead} writes after the partition key, and returns the event count.
+     */
+    static int readEventCount(int code, MessageReader in) {
+        if (code == APPEND_CHECKED) {
+            var _ = readChecks(in);
+        }
+        return code == APPEND ? 1 : in.readCount();
     }
 
     static Command.Write read(MessageReader in) {
@@ -81,17 +98,19 @@ final class ForwardedAppendCodec {
         return in.readList(() -> readEvent(in));
     }
 
-    private static void write(NewEvent event, MessageWriter out) {
+    private static void writeEvent(NewEvent event, MessageWriter out) {
+        writeFields(event, out).writeBytes(event.payload()).writeBytes(event.metadata());
+    }
+
+    /** Writes the fields of an event that precede its payload. */
+    static MessageWriter writeFields(NewEvent event, MessageWriter out) {
         out.writeStreamId(event.streamId()).writeBytes(event.name());
         if (event.id() == null) {
             out.writeTypeCode(WITHOUT_ID);
         } else {
             out.writeTypeCode(WITH_ID).writeEventId(event.id());
         }
-        out.writeExpectedVersion(event.expectedVersion())
-                .writeLong(event.timestampMillis())
-                .writeBytes(event.payload())
-                .writeBytes(event.metadata());
+        return out.writeExpectedVersion(event.expectedVersion()).writeLong(event.timestampMillis());
     }
 
     private static NewEvent readEvent(MessageReader in) {

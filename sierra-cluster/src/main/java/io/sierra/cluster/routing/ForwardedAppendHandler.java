@@ -8,6 +8,7 @@ import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the appends that one other node forwards to this node, and batches the responses. */
@@ -16,6 +17,9 @@ final class ForwardedAppendHandler implements AppendSink {
     private static final int MAX_WAITING_BYTES = 1 << 16;
 
     private static final int EXPECTED_BYTES = 1 << 10;
+
+    /** Appends up to this length need no reservation, because the queues limit their number. */
+    private static final int UNRESERVED_BYTES = 1 << 10;
 
     private final int node;
     private final Partitioning partitioning;
@@ -41,19 +45,30 @@ final class ForwardedAppendHandler implements AppendSink {
         this.order = new AppendOrderGuard(partitioning.partitionCount());
     }
 
+    private record Reservation(AppendMemory memory, long lengthBytes) {
+        static void release(@Nullable Reservation reservation) {
+            if (reservation != null) {
+                reservation.memory.release(reservation.lengthBytes);
+            }
+        }
+    }
+
     private static final class ForwardedAppend extends RoutedAppend {
         final int partitionId;
         final long number;
         private final boolean reportsIdConflictLast;
+        final @Nullable Reservation reservation;
 
         ForwardedAppend(
                 AppendForwardingMessage.Append append,
                 int partitionId,
                 OrderedAppendSeries series,
-                AppendSink sink) {
+                AppendSink sink,
+                @Nullable Reservation reservation) {
             super(append.command(), series, append.step(), sink);
             this.partitionId = partitionId;
             this.number = append.number();
+            this.reservation = reservation;
             this.reportsIdConflictLast = append.reportsIdConflictLast();
         }
 
@@ -63,17 +78,71 @@ final class ForwardedAppendHandler implements AppendSink {
         }
     }
 
+    /**
+     * Decodes an append if the budget has room for it, and otherwise rejects it. Retains nothing of
+     * the message.
+     *
+     * @throws IllegalArgumentException if the message is malformed
+     * @throws java.nio.BufferUnderflowException if the message is truncated
+     */
+    void onAppend(ByteBuffer message, AppendMemory memory) {
+        Reservation reservation = null;
+        if (message.remaining() > UNRESERVED_BYTES) {
+            var head = AppendForwardingMessage.AppendHead.read(message);
+            Failure rejection = memory.tryReserve(head.heapBytes());
+            if (rejection != null) {
+                reject(head, rejection);
+                return;
+            }
+            reservation = new Reservation(memory, head.heapBytes());
+        }
+        AppendForwardingMessage.Append append;
+        try {
+            append = (AppendForwardingMessage.Append) AppendForwardingMessage.read(message);
+        } catch (IllegalArgumentException e) {
+            Reservation.release(reservation);
+            throw e;
+        }
+        offer(append, reservation);
+    }
+
+    private void reject(AppendForwardingMessage.AppendHead head, Failure rejection) {
+        int partitionId = partitioning.partitionOf(head.partitionKey());
+        var arrival = order.arrive(partitionId, head.series(), head.step());
+        if (arrival == AppendOrderGuard.Arrival.PAST) {
+            return;
+        }
+        order.seriesOf(partitionId, head.series()).endAt(head.step());
+        Failure failure =
+                arrival == AppendOrderGuard.Arrival.NEXT
+                        ? rejection
+                        : new Failure.NoLeader(partitionId);
+        var _ =
+                add(
+                        new AppendForwardingMessage.Response(
+                                partitionId,
+                                head.series(),
+                                head.number(),
+                                /* revealedEnd= */ 0,
+                                new Refused(failure)));
+        flush();
+    }
+
     /** Passes an append to the local replica. A forwarded append is never forwarded again. */
-    void onAppend(AppendForwardingMessage.Append append) {
+    private void offer(AppendForwardingMessage.Append append, @Nullable Reservation reservation) {
         int partitionId = partitioning.partitionOf(append.command().partitionKey());
         var arrival = order.arrive(partitionId, append.series(), append.step());
         OrderedAppendSeries series = order.seriesOf(partitionId, append.series());
-        ForwardedAppend request = new ForwardedAppend(append, partitionId, series, this);
+        ForwardedAppend request =
+                new ForwardedAppend(append, partitionId, series, this, reservation);
         Failure rejection =
                 switch (arrival) {
                     case NEXT -> localAppends.offer(request);
                     case AFTER_GAP -> new Failure.NoLeader(partitionId);
-                    case PAST -> null; // a duplicate: the original gets the response
+                    case PAST -> { // a duplicate: the original gets the response
+                        Reservation.release(reservation);
+                        yield null;
+                    }
                 };
         if (rejection != null) {
             onCompleted(request, new Refused(rejection));
@@ -84,6 +153,7 @@ final class ForwardedAppendHandler implements AppendSink {
     @Override
     public void onCompleted(AppendRequest request, AppendResult result) {
         ForwardedAppend append = (ForwardedAppend) request;
+        Reservation.release(append.reservation);
         int partitionId = append.partitionId;
         AppendResult response =
                 result instanceof Refused(Failure.ShuttingDown _)

@@ -56,6 +56,11 @@ public final class PeerCalls<R> implements AutoCloseable {
         }
     }
 
+    /** Returns true if the call with this number still waits for its reply. */
+    public boolean isInFlight(long number) {
+        return inFlight.containsKey(number);
+    }
+
     /** Fails the calls in flight to a node. */
     public void onNodeDown(int node) {
         inFlight.values().stream()

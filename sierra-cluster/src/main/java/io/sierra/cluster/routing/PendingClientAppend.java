@@ -1,5 +1,6 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.transport.StreamedMessage;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -14,8 +15,11 @@ final class PendingClientAppend {
     private final int partitionId;
     private final AppendSink attemptSink;
     private final long deadlineNanos;
+    private final long lengthBytes;
+    private final @Nullable StreamedAppend streamed;
     private long number;
     private @Nullable AppendAttempt lastAttempt;
+    private long firstSeries;
 
     /** Whether an attempt before the last one may have stored the events. */
     private boolean mayBeStoredBefore;
@@ -34,6 +38,19 @@ final class PendingClientAppend {
         this.partitionId = partitionId;
         this.attemptSink = attemptSink;
         this.deadlineNanos = deadlineNanos;
+        this.lengthBytes = ForwardedAppendCodec.lengthBytes(request.events(), request.checks());
+        this.streamed =
+                lengthBytes > StreamedMessage.THRESHOLD_BYTES ? new StreamedAppend(command) : null;
+    }
+
+    /** Returns the approximate length of the forwarded append, rounded down. */
+    long megabytes() {
+        return lengthBytes >> 20;
+    }
+
+    /** Returns null unless the append is large. */
+    @Nullable StreamedAppend streamed() {
+        return streamed;
     }
 
     Command.Write command() {
@@ -69,7 +86,19 @@ final class PendingClientAppend {
         return lastAttempt;
     }
 
+    /**
+     * Returns true if a series lies between those of the first and, exclusive, the last attempt.
+     */
+    boolean hasEarlierAttemptIn(long series) {
+        return lastAttempt != null
+                && series - firstSeries >= 0
+                && series - lastAttempt.seriesId() < 0;
+    }
+
     void onAttempt(AppendAttempt attempt) {
+        if (lastAttempt == null) {
+            firstSeries = attempt.seriesId();
+        }
         lastAttempt = attempt;
         mayBeStoredBefore = mayBeStored;
         mayBeStored = true;
@@ -95,6 +124,9 @@ final class PendingClientAppend {
 
     /** Passes the result to the client's sink without flushing. Call only once. */
     void answer(AppendResult result) {
+        if (streamed != null) {
+            streamed.withdraw();
+        }
         request.sink().onCompleted(request, result);
     }
 

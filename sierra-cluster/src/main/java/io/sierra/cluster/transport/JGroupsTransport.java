@@ -113,6 +113,16 @@ public final class JGroupsTransport implements PeerTransport {
     }
 
     @Override
+    public boolean stream(int node, StreamedMessage message) {
+        Started current = started;
+        if (current == null) {
+            message.close();
+            return false;
+        }
+        return current.peers().stream(node, message);
+    }
+
+    @Override
     public void close() {
         Started current = started;
         if (current != null) {

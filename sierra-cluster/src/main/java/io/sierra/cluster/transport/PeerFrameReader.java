@@ -1,5 +1,6 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.storage.read.OffHeapBytes;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -12,18 +13,27 @@ final class PeerFrameReader {
         void onHandshakeAcknowledged(int number);
 
         void onMessage(byte[] message);
+
+        /** Takes ownership of a message above {@link StreamedMessage#THRESHOLD_BYTES}. */
+        void onLargeMessage(OffHeapBytes message);
     }
 
     private final Handler handler;
+    private final ReceiveBufferLimiter buffers;
     private final CRC32C checksum = new CRC32C();
 
     /** The partially received message that is being reassembled, or null. */
-    private byte @Nullable [] incomplete;
+    private @Nullable ByteBuffer incomplete;
+
+    /** The memory of {@link #incomplete}, if that message is large. */
+    private @Nullable OffHeapBytes large;
 
     private int incompleteNumber;
-    private int incompleteEnd;
+    private boolean followsPart;
+    private boolean isClosed;
 
-    PeerFrameReader(Handler handler) {
+    PeerFrameReader(Handler handler, ReceiveBufferLimiter buffers) {
+        this.buffers = buffers;
         this.handler = handler;
     }
 
@@ -45,6 +55,10 @@ final class PeerFrameReader {
                             frame.getInt(), frame.getInt(), take(frame, frame.remaining()));
             case PeerFrameWriter.HEARD -> handler.onHandshakeAcknowledged(frame.getInt());
             case PeerFrameWriter.MESSAGES -> {
+                if (!followsPart) {
+                    dropIncomplete(); // its next fragment would have come first
+                }
+                followsPart = false;
                 while (frame.hasRemaining()) {
                     handler.onMessage(take(frame, frame.getInt()));
                 }
@@ -64,24 +78,56 @@ final class PeerFrameReader {
     }
 
     private void onPart(ByteBuffer frame) {
+        followsPart = true;
         int number = frame.getInt();
         int length = frame.getInt();
         int offset = frame.getInt();
         if (offset == 0) {
-            incomplete = new byte[length];
-            incompleteNumber = number;
-            incompleteEnd = 0;
+            beginMessage(number, length);
         }
-        byte[] message = incomplete;
-        if (message == null || number != incompleteNumber || offset != incompleteEnd) {
-            incomplete = null; // a fragment was lost, so drop the message
+        ByteBuffer message = incomplete;
+        if (message == null || number != incompleteNumber || offset != message.position()) {
+            dropIncomplete(); // a fragment was lost
             return;
         }
-        incompleteEnd += frame.remaining();
-        frame.get(message, offset, frame.remaining());
-        if (incompleteEnd == length) {
-            incomplete = null;
-            handler.onMessage(message);
+        if (message.put(frame).hasRemaining()) {
+            return;
         }
+        OffHeapBytes complete = large;
+        incomplete = null;
+        large = null;
+        if (complete == null) {
+            handler.onMessage(message.array());
+        } else {
+            handler.onLargeMessage(complete);
+        }
+    }
+
+    /**
+     * Allocates a message. Without memory it is dropped, because waiting would delay heartbeats.
+     */
+    private void beginMessage(int number, int lengthBytes) {
+        dropIncomplete();
+        incompleteNumber = number;
+        if (lengthBytes <= StreamedMessage.THRESHOLD_BYTES) {
+            incomplete = ByteBuffer.allocate(lengthBytes);
+        } else if (!isClosed) {
+            large = buffers.tryAllocate(lengthBytes);
+            incomplete = large == null ? null : large.buffer();
+        }
+    }
+
+    private void dropIncomplete() {
+        incomplete = null;
+        if (large != null) {
+            large.close();
+            large = null;
+        }
+    }
+
+    /** Frees the incomplete message, and drops further large messages. */
+    void close() {
+        isClosed = true;
+        dropIncomplete();
     }
 }

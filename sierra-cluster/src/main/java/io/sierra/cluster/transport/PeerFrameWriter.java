@@ -1,8 +1,11 @@
 package io.sierra.cluster.transport;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Packs messages into big-endian frames: several small messages, or a fragment of a large one.
@@ -81,6 +84,44 @@ final class PeerFrameWriter {
         }
     }
 
+    /**
+     * Sends a message in fragments, with at most one frame of other messages after each fragment,
+     * so that heartbeats and votes need not wait. After an exception, the receiver drops the
+     * fragments.
+     *
+     * @param others returns the next waiting message if it has at most the given length
+     */
+    void stream(StreamedMessage message, IntFunction<byte @Nullable []> others) throws IOException {
+        flush();
+        lastNumber++;
+        try {
+            for (int offset = 0; offset < message.lengthBytes(); ) {
+                int length = beginPart(message.lengthBytes(), offset);
+                message.read(frame.limit(frame.position() + length));
+                send(frame);
+                offset += length;
+                sendOneFrameOf(others);
+            }
+        } finally {
+            begin(frame, MESSAGES);
+        }
+    }
+
+    private void sendOneFrameOf(IntFunction<byte @Nullable []> messages) {
+        begin(frame, MESSAGES);
+        byte[] next;
+        while ((next = messages.apply(frame.remaining() - Integer.BYTES)) != null) {
+            message(next);
+        }
+        flush();
+    }
+
+    /** Starts the frame of a fragment, and returns the length of that fragment. */
+    private int beginPart(int messageBytes, int offset) {
+        begin(frame, PART).putInt(lastNumber).putInt(messageBytes).putInt(offset);
+        return Math.min(frame.remaining(), messageBytes - offset);
+    }
+
     /** Sends the current frame if it contains any messages. */
     void flush() {
         if (frame.position() > CONTENT_OFFSET) {
@@ -92,8 +133,7 @@ final class PeerFrameWriter {
     private void inParts(byte[] message) {
         lastNumber++;
         for (int offset = 0; offset < message.length; ) {
-            begin(frame, PART).putInt(lastNumber).putInt(message.length).putInt(offset);
-            int length = Math.min(frame.remaining(), message.length - offset);
+            int length = beginPart(message.length, offset);
             send(frame.put(message, offset, length));
             offset += length;
         }

@@ -1,6 +1,8 @@
 package io.sierra.cluster.transport;
 
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.OffHeapBytes;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -29,6 +31,8 @@ final class PeerLink {
         boolean onHandshake(PeerLink link, byte[] hello);
 
         void onMessage(PeerLink link, byte[] message);
+
+        void onLargeMessage(PeerLink link, OffHeapBytes message);
     }
 
     /** A node's handshake, numbered from 1; number 0 means that there is none yet. */
@@ -60,7 +64,7 @@ final class PeerLink {
     private final ReentrantLock writing = new ReentrantLock();
 
     private final PeerFrameWriter writer;
-    private final PeerFrameReader reader = new PeerFrameReader(new IncomingHandler());
+    private final PeerFrameReader reader;
     private final Thread sender;
     @Published private volatile boolean finishing;
     @Published private volatile boolean closed;
@@ -77,16 +81,17 @@ final class PeerLink {
     private long lastWriteNanos = System.nanoTime();
     private boolean hasWarned;
 
-    PeerLink(Address address, PeerId id, Owner owner) {
+    PeerLink(Address address, PeerId id, Owner owner, ReceiveBufferLimiter buffers) {
         this.address = address;
         this.id = id;
         this.owner = owner;
         this.writer = new PeerFrameWriter(this::write);
+        this.reader = new PeerFrameReader(new IncomingHandler(), buffers);
         this.sender =
                 Thread.ofPlatform()
                         .daemon()
                         .name("sierra-to-node-" + id.node())
-                        .unstarted(this::sendUntilClosed);
+                        .unstarted(this::runSender);
     }
 
     private void write(byte[] frame, int length) {
@@ -119,6 +124,13 @@ final class PeerLink {
         if (isTaken && !PerThreadMessageBatch.keeps(this)) {
             push();
         }
+        return isTaken;
+    }
+
+    /** Queues a message for the sender thread; returns false if it was dropped. Thread-safe. */
+    boolean offer(StreamedMessage message) {
+        boolean isTaken = outbox.offer(message);
+        outbox.wake();
         return isTaken;
     }
 
@@ -172,6 +184,21 @@ final class PeerLink {
         return closed;
     }
 
+    private void runSender() {
+        try {
+            sendUntilClosed();
+        } finally {
+            freeMessages();
+        }
+    }
+
+    private void freeMessages() {
+        outbox.close();
+        synchronized (this) {
+            reader.close();
+        }
+    }
+
     private void sendUntilClosed() {
         while (!closed) {
             if (sendWhatIsDue()) {
@@ -189,10 +216,27 @@ final class PeerLink {
         writing.lock();
         try {
             sendHandshakeIfDue();
-            return sendWaiting(MAX_BYTES_AT_A_TIME);
+            return sendStreamed() || sendWaiting(MAX_BYTES_AT_A_TIME);
         } finally {
             writing.unlock();
         }
+    }
+
+    /**
+     * Sends the next streamed message, after all earlier messages; returns false if there is none.
+     */
+    private boolean sendStreamed() {
+        StreamedMessage message = outbox.pollStreamed();
+        if (message == null) {
+            return false;
+        }
+        try (message) {
+            var _ = sendWaiting(outbox.lengthBytes());
+            writer.stream(message, outbox::pollUpTo);
+        } catch (IOException e) {
+            LOG.debug("dropped a large message to node {}: {}", id.node(), e.toString());
+        }
+        return true;
     }
 
     private void sendHandshakeIfDue() {
@@ -271,6 +315,15 @@ final class PeerLink {
         public void onMessage(byte[] message) {
             if (received != 0) {
                 owner.onMessage(PeerLink.this, message);
+            }
+        }
+
+        @Override
+        public void onLargeMessage(OffHeapBytes message) {
+            if (received != 0) {
+                owner.onLargeMessage(PeerLink.this, message);
+            } else {
+                message.close();
             }
         }
     }

@@ -4,6 +4,8 @@ import static io.sierra.cluster.partition.ElectionTerms.MAX_NODES;
 
 import io.sierra.cluster.transport.PeerLink.Hello;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.OffHeapBytes;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +49,8 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     private final JChannel channel;
     private final PeerTcpProtocol transport;
     private final PeerTransport.Listener listener;
+    private final ReceiveBufferLimiter buffers =
+            new ReceiveBufferLimiter(Share.RECEIVE_BUFFERS.limitBytes());
 
     /** Links to the processes that are in the JGroups view or are heard. */
     private final Map<Address, PeerLink> links = new ConcurrentHashMap<>();
@@ -117,6 +121,16 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
         return link != null && link.offer(message);
     }
 
+    /** See {@link PeerTransport#stream}. */
+    boolean stream(int node, StreamedMessage message) {
+        PeerLink link = activeLinks.get(node);
+        if (link == null) {
+            message.close();
+            return false;
+        }
+        return link.offer(message);
+    }
+
     /** Stops receiving, and sends the queued messages. */
     void close() {
         synchronized (this) {
@@ -176,7 +190,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
                     MAX_NODES - 1);
             return;
         }
-        PeerLink link = new PeerLink(address, id, this);
+        PeerLink link = new PeerLink(address, id, this, buffers);
         links.put(address, link);
         link.start();
     }
@@ -245,6 +259,11 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     @Override
     public void onMessage(PeerLink link, byte[] message) {
         listener.onMessage(link.id().node(), link.id().incarnation(), message);
+    }
+
+    @Override
+    public void onLargeMessage(PeerLink link, OffHeapBytes message) {
+        listener.onLargeMessage(link.id().node(), link.id().incarnation(), message);
     }
 
     @Override

@@ -1,16 +1,28 @@
 package io.sierra.cluster.transport;
 
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.lang.invoke.VarHandle;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
-/** The queue of messages for one node, drained by a sender thread that sleeps while it is empty. */
+/**
+ * The queue of messages for one node, drained by a sender thread that sleeps while it is empty.
+ * {@linkplain StreamedMessage Streamed messages} have their own queue and limit, so that they
+ * neither displace nor delay the others.
+ */
 final class PeerOutbox {
     /** Limit on queued bytes. Further messages are dropped, and the protocol resends them. */
-    static final long MAX_BYTES = 16 << 20;
+    static final long MAX_BYTES = Share.OUTBOX_PER_NODE.limitBytes();
+
+    /**
+     * Limit on queued streamed messages: as much as a node of the same size can receive at once.
+     */
+    static final long MAX_STREAMED_BYTES = Share.RECEIVE_BUFFERS.limitBytes();
 
     /** Bytes charged per message in addition to its length. */
     private static final long OVERHEAD_BYTES = 64;
@@ -20,6 +32,12 @@ final class PeerOutbox {
     private final MpscUnboundedAtomicArrayQueue<byte[]> queue =
             new MpscUnboundedAtomicArrayQueue<>(CHUNK);
     private final AtomicLong bytes = new AtomicLong();
+    private final Queue<StreamedMessage> streamed = new ConcurrentLinkedQueue<>();
+
+    // Guarded by this.
+    private long streamedBytes;
+    private boolean isClosed;
+
     @Published private volatile @Nullable Thread sleeper;
 
     /**
@@ -38,6 +56,19 @@ final class PeerOutbox {
         return true;
     }
 
+    /**
+     * Adds a message of any size while less than the limit is queued, and otherwise closes it and
+     * returns false. Thread-safe. The caller must then {@link #wake} the sender.
+     */
+    synchronized boolean offer(StreamedMessage message) {
+        if (isClosed || streamedBytes >= MAX_STREAMED_BYTES) {
+            message.close();
+            return false;
+        }
+        streamedBytes += message.lengthBytes();
+        return streamed.add(message);
+    }
+
     /** Wakes the sender if it is sleeping. Thread-safe. */
     void wake() {
         // Pairs with the fence in await: either the sender sees the message or we see it sleeping.
@@ -48,7 +79,7 @@ final class PeerOutbox {
         }
     }
 
-    /** Returns the queued bytes, including the per-message overhead. Thread-safe. */
+    /** Returns the bytes of the queued arrays, including the per-message overhead. Thread-safe. */
     long lengthBytes() {
         return bytes.get();
     }
@@ -66,11 +97,35 @@ final class PeerOutbox {
         return message;
     }
 
+    /** Like {@link #poll}, but leaves a message that is longer than {@code maxBytes}. */
+    byte @Nullable [] pollUpTo(int maxBytes) {
+        byte[] next = queue.peek();
+        return next != null && next.length <= maxBytes ? poll() : null;
+    }
+
+    /** Like {@link #poll}, for a streamed message, which the caller must close. */
+    @Nullable StreamedMessage pollStreamed() {
+        StreamedMessage message = streamed.poll();
+        if (message != null) {
+            synchronized (this) {
+                streamedBytes -= message.lengthBytes();
+            }
+        }
+        return message;
+    }
+
+    /** Closes the queued streamed messages, and rejects further ones. For the sender thread. */
+    synchronized void close() {
+        isClosed = true;
+        streamed.forEach(StreamedMessage::close);
+        streamed.clear();
+    }
+
     /** Parks the sender thread until a message may be available or the timeout expires. */
     void await(long timeoutNanos) {
         sleeper = Thread.currentThread();
         VarHandle.fullFence();
-        if (queue.isEmpty()) {
+        if (queue.isEmpty() && streamed.isEmpty()) {
             LockSupport.parkNanos(this, timeoutNanos);
         }
         sleeper = null;

@@ -1,5 +1,6 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.storage.read.OffHeapBytes;
 import java.io.IOException;
 
 /** Carries messages between nodes. A message may be lost, duplicated, reordered or minutes late. */
@@ -14,6 +15,12 @@ public interface PeerTransport extends AutoCloseable {
 
         /** Receives a message from a node whose handshake has arrived. */
         void onMessage(int node, long incarnation, byte[] message);
+
+        /**
+         * Like {@link #onMessage}, above {@link StreamedMessage#THRESHOLD_BYTES}. The listener must
+         * close the message soon, because further large messages need its memory.
+         */
+        void onLargeMessage(int node, long incarnation, OffHeapBytes message);
 
         /** Called early when a node may be down. False alarms are possible. */
         default void onSuspected(int node) {}
@@ -41,6 +48,12 @@ public interface PeerTransport extends AutoCloseable {
      * @return false if the message was dropped because the node is down or its queue is full
      */
     boolean send(int node, byte[] message);
+
+    /**
+     * Like {@link #send}, for a large message, which the transport closes in any case. Until then,
+     * later messages may overtake it.
+     */
+    boolean stream(int node, StreamedMessage message);
 
     /** Leaves the group gracefully, so that the other nodes need not detect a failure. */
     @Override

@@ -4,6 +4,7 @@ import static io.sierra.cluster.node.SimulatedSite.MILLI;
 import static io.sierra.cluster.node.SimulatedSite.SECOND;
 
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.cluster.transport.StreamedMessage;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -137,6 +138,12 @@ final class SimulatedTransport implements PeerTransport {
                                 peer.onInput.run();
                             }
                         });
+    }
+
+    @Override
+    public boolean stream(int node, StreamedMessage message) {
+        byte[] copy = message.drain();
+        return copy != null && send(node, copy);
     }
 
     @Override

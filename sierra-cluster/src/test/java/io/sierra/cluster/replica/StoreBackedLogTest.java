@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.transport.StreamedMessage;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -39,6 +40,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -352,6 +354,35 @@ final class StoreBackedLogTest {
                             new String(((ReplicatedEntry) entry).encoded().frame(), UTF_8)
                                     .contains(SECRET));
         }
+    }
+
+    @ParameterizedTest(name = "cached bytes: {0}")
+    @ValueSource(ints = {0, 1 << 20})
+    void largeEntry_isSentFromItsSegment_withoutErasedContents(int recentBytes) throws IOException {
+        StoreOptions options = OPTIONS.withSegmentSizeBytes(16 << 20);
+        try (StoreEngine store =
+                StoreEngine.openReplica(new MemoryDevice(), options, InstantSource.system())) {
+            BucketStore bucket = store.bucket(0);
+            StoreBackedLog log = new StoreBackedLog(0, bucket, recentBytes);
+            bucket.setAppendListener(log::noteAdded);
+            PartitionKey key = PERSON.defaultPartitionKey();
+            String contents = SECRET.repeat(50_001);
+            append(bucket, log, key, PERSON, contents.getBytes(UTF_8));
+            EncodedEntry reference = ((ReplicatedEntry) log.entriesFrom(1).getFirst()).encoded();
+            assertThat(reference.heapBytes()).isLessThan(1_000);
+            assertThat(new String(sent(log, reference).frame(), UTF_8)).contains(contents);
+
+            byte[] tombstone = ErasurePayloads.of(PERSON, key, 0, 0, 0, 0);
+            append(bucket, log, Tombstone.partitionKeyOf(0), Tombstone.STREAM, tombstone);
+
+            assertThat(new String(sent(log, reference).frame(), UTF_8)).doesNotContain(SECRET);
+        }
+    }
+
+    private static EncodedEntry sent(StoreBackedLog log, EncodedEntry reference) {
+        StreamedMessage frame =
+                StreamedMessage.of(Objects.requireNonNull(log.openForSending(reference)));
+        return new EncodedEntry(Objects.requireNonNull(frame.drain()));
     }
 
     @Test

@@ -38,6 +38,10 @@ final class TestClient implements AppendSink {
         return append(partitionId, /* id= */ null, this);
     }
 
+    AppendRequest append(int partitionId, List<NewEvent> events) {
+        return new TestRequest(new Command.AppendMany(keyOf(partitionId), events), this);
+    }
+
     static AppendRequest append(int partitionId, @Nullable EventId id, AppendSink sink) {
         NewEvent event =
                 new NewEvent(

@@ -3,6 +3,7 @@ package io.sierra.cluster.transport;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.storage.read.OffHeapBytes;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -38,6 +39,13 @@ final class RecordingListener implements PeerTransport.Listener {
     @Override
     public void onSuspected(int node) {
         // ignored: fires whenever a connection closes, for any reason
+    }
+
+    @Override
+    public void onLargeMessage(int node, long incarnation, OffHeapBytes message) {
+        try (message) {
+            onMessage(node, incarnation, message.toArray());
+        }
     }
 
     @Override

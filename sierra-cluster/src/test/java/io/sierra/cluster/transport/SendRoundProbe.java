@@ -1,11 +1,14 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.storage.read.OffHeapBytes;
+
 /** Lets tests in other packages observe the current thread's {@link PerThreadMessageBatch}. */
 public final class SendRoundProbe implements PeerLink.Owner {
     /** Queues a message on a link that has no connection. */
     public boolean queueMessage() {
         PeerId id = PeerId.ofThisProcess(1);
-        return new PeerLink(id.toAddress(), id, this).offer(new byte[1]);
+        return new PeerLink(id.toAddress(), id, this, new ReceiveBufferLimiter(0))
+                .offer(new byte[1]);
     }
 
     public boolean awaitsFlush() {
@@ -32,4 +35,7 @@ public final class SendRoundProbe implements PeerLink.Owner {
 
     @Override
     public void onMessage(PeerLink link, byte[] message) {}
+
+    @Override
+    public void onLargeMessage(PeerLink link, OffHeapBytes message) {}
 }

@@ -6,6 +6,7 @@ import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.remote.ControlService.GroupResponder;
+import io.sierra.cluster.routing.AppendMemory;
 import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
@@ -179,4 +180,7 @@ public final class FakeCluster implements Cluster {
             throw new UnsupportedOperationException();
         }
     }
+
+    @Override
+    public void setAppendMemory(AppendMemory memory) {}
 }

@@ -2,6 +2,7 @@ package io.sierra.server.connection;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.consumers.monitoring.FeedConsumerRegistry;
 import io.sierra.server.access.AccessControl;
 import io.sierra.server.info.ServerMetrics;
@@ -37,6 +38,10 @@ public record ConnectionServices(
             ByteBufAllocator allocator) {
         MemoryBudget memory =
                 new MemoryBudget(options.buffers().memoryBytes(), metrics.stateBudget());
+        Cluster cluster = node.cluster();
+        if (cluster != null) {
+            cluster.setAppendMemory(memory.forwardedAppends());
+        }
         return new ConnectionServices(
                 options,
                 node,

@@ -1,11 +1,13 @@
 package io.sierra.server.connection;
 
+import io.sierra.cluster.routing.AppendMemory;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.RequestMemoryBudget;
 import io.sierra.server.state.StateMemoryBudget;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The memory limit that all connections share, for partial requests, unsent replies and pushes,
@@ -199,6 +201,19 @@ public final class MemoryBudget {
         return new ConnectionUsage();
     }
 
+    AppendMemory forwardedAppends() {
+        return new ForwardedAppendUsage();
+    }
+
+    /** Returns the level up to which a request may take memory. */
+    private Level levelFor(long requestBytes, long ownBytes, boolean isLargeSender) {
+        // The only large request has not caused the overload, which may come from slow readers.
+        boolean isAlone =
+                held.get() - ownBytes <= bytesAt(Level.BUSY)
+                        || largeSenders.get() == (isLargeSender ? 1 : 0);
+        return requestBytes > LARGE_BYTES && !isAlone ? Level.SHORT : Level.FULL;
+    }
+
     private boolean tryTake(long lengthBytes, Level level) {
         long now = held.get();
         while (now + lengthBytes <= bytesAt(level)) {
@@ -208,6 +223,35 @@ public final class MemoryBudget {
             now = held.get();
         }
         return false;
+    }
+
+    /** Treats each append that another node forwards like the request of one more connection. */
+    private final class ForwardedAppendUsage implements AppendMemory {
+        @Override
+        public @Nullable Failure tryReserve(long lengthBytes) {
+            Level level =
+                    lengthBytes <= ALWAYS_ALLOWED_BYTES
+                            ? Level.OVERDRAWN
+                            : levelFor(lengthBytes, /* ownBytes= */ 0, /* isLargeSender= */ false);
+            if (!tryTake(lengthBytes, level)) {
+                if (lengthBytes <= limitBytes) {
+                    rejections.incrementAndGet();
+                }
+                return new Failure.MemoryFull(lengthBytes, limitBytes);
+            }
+            if (lengthBytes > LARGE_BYTES) {
+                largeSenders.incrementAndGet();
+            }
+            return null;
+        }
+
+        @Override
+        public void release(long lengthBytes) {
+            held.addAndGet(-lengthBytes);
+            if (lengthBytes > LARGE_BYTES) {
+                largeSenders.decrementAndGet();
+            }
+        }
     }
 
     /** One connection's usage of the budget. Confined to the connection's event loop. */
@@ -230,11 +274,7 @@ public final class MemoryBudget {
         /** Reserves memory until the next {@link #hold} reports the actual usage. */
         @Override
         public boolean tryReserve(long moreBytes, long requestBytes) {
-            // The only large request has not caused the overload, which may come from slow readers.
-            boolean isAlone =
-                    held.get() - ownBytes <= bytesAt(Level.BUSY)
-                            || largeSenders.get() == (isLargeSender ? 1 : 0);
-            Level level = requestBytes > LARGE_BYTES && !isAlone ? Level.SHORT : Level.FULL;
+            Level level = levelFor(requestBytes, ownBytes, isLargeSender);
             if (MemoryBudget.this.tryTake(moreBytes, level)) {
                 ownBytes += moreBytes;
                 if (requestBytes > LARGE_BYTES && !isLargeSender) {

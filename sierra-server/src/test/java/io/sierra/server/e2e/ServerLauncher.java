@@ -60,6 +60,11 @@ final class ServerLauncher {
         return server;
     }
 
+    /** Like {@link #startWithHeap}, for a cluster node. Does not wait for the node to be ready. */
+    static ServerProcess launchNodeWithHeap(String size, String... arguments) throws IOException {
+        return launch(List.of("-Xmx" + size), "256MB", arguments);
+    }
+
     static ServerProcess startAt(Path directory, String address) throws IOException {
         ServerProcess server = launch("--dir", directory.toString(), "--client-address", address);
         server.requireReady();

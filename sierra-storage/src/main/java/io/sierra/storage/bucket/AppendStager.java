@@ -244,7 +244,7 @@ final class AppendStager {
             }
             deduplicator.staged(transaction, firstSequence);
             if (appended != null) {
-                appended.accept(EncodedEntry.copyOf(buffer, start));
+                appended.accept(EncodedEntry.ofStaged(buffer, start, stamp));
             }
             return transaction.appendedAt(firstSequence);
         } catch (IOException e) {

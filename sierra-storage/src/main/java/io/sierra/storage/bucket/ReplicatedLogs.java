@@ -12,6 +12,7 @@ import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.log.PartitionLog;
 import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameEraser;
@@ -65,6 +66,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     private final FrameReader reader;
 
     private final DataLossMarkerFiles losses;
+    private final LargeEntryOpener largeEntries;
 
     ReplicatedLogs(
             int bucketId,
@@ -86,6 +88,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         this.hidden = hidden;
         this.confirmed = confirmed;
         this.trimHorizon = trimHorizon;
+        this.largeEntries = new LargeEntryOpener(archive, confirmed, trimHorizon);
         this.reader =
                 new FrameReader(files.segmentId(bucketId, 0), "a new frame", MemorySegment.NULL);
     }
@@ -242,7 +245,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         FrameStamp stamp = writer.nextFrameStamp(log.watermark().endSequence());
         ByteBuffer buffer = writer.reserve(entry.lengthBytes());
         int start = buffer.position();
-        buffer.put(entry.frame());
+        entry.copyTo(buffer);
         encoder.updateStampAndChecksums(buffer, start, stamp);
         readAt(stamp, buffer, start);
         String misfit = log.mismatchReason(reader);
@@ -333,7 +336,7 @@ public final class ReplicatedLogs implements AutoCloseable {
                         .takeWhile(
                                 it -> it.term() < entry.term() && it.logIndex() < entry.logIndex())
                         .toList();
-        reader.moveToUnverified(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
+        reader.moveToUnverified(reader.segment(), entry.bytes(), 0);
         reader.rewindEvents();
         while (reader.nextEvent()) {
             StreamKey key = StreamKey.of(reader.streamId(), log.partitionId());
@@ -508,15 +511,48 @@ public final class ReplicatedLogs implements AutoCloseable {
      * be restored (invariant X2).
      */
     public EncodedEntry stripDeletedEvents(EncodedEntry entry) {
+        if (entry.isReference()) {
+            return entry; // stripped by openForSending
+        }
         if (!entry.kind().hasEvents()) {
             return trimHorizon.addTo(entry);
         }
-        reader.moveToUnverified(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
+        reader.moveToUnverified(reader.segment(), entry.bytes(), 0);
         return trimHorizon.addTo(
                 confirmed.changesCopyOf(reader)
                         ? eraser.copyErased(
                                 reader, confirmed::isErased, confirmed::isExpiredInCopies)
                         : entry);
+    }
+
+    /**
+     * Returns a reference to a large transaction that has just been {@linkplain #append appended}.
+     */
+    public EncodedEntry referenceTo(EncodedEntry appended) {
+        UncommittedEntry stored = uncommittedEntries(appended.partitionId()).getLast();
+        return appended.storedAt(stored.segmentNumber(), stored.fileOffset());
+    }
+
+    /**
+     * Writes the staged entries without a sync. Returns false if the disk is full or has failed.
+     */
+    public boolean tryWrite() {
+        try {
+            return writer.write();
+        } catch (IOException _) {
+            return false; // the writer has recorded its failure
+        }
+    }
+
+    /**
+     * Opens a referenced transaction that has been written, as {@link #stripDeletedEvents} would
+     * return it.
+     *
+     * @return the parts of the frame, which the caller must close; null if the frame has moved or
+     *     is unreadable now, in which case {@link #read} finds it or reports the error
+     */
+    public @Nullable List<StoredBytes> openForSending(EncodedEntry reference) {
+        return largeEntries.open(reference);
     }
 
     /** Closes the cached segment files, because they may have been replaced. */
@@ -541,7 +577,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     private boolean hasSpaceInReserve(EncodedEntry entry, boolean isMajorityFull) {
-        reader.moveToUnverified(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
+        reader.moveToUnverified(reader.segment(), entry.bytes(), 0);
         boolean isDeletion =
                 entry.kind().hasEvents()
                         && ReservedSpaceWriteKind.isForDeletion(reader.partitionKey());

@@ -127,7 +127,7 @@ final class LogEntryBatchLoader {
             if (frame == null || !holds(frame, request.partitionId, next)) {
                 break; // compaction has merged frames since the segment was scanned
             }
-            EncodedEntry entry = EncodedEntry.copyOf(frame);
+            EncodedEntry entry = EncodedEntry.ofStored(frame);
             entries.add(entry);
             bytes += entry.lengthBytes();
             next = entry.lastLogIndex() + 1;

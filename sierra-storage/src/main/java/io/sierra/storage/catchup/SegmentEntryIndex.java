@@ -164,6 +164,7 @@ public final class SegmentEntryIndex implements AutoCloseable {
             readEnd = frames.fileOffset();
         }
         entrySearch.invalidate();
+        entrySearch.window().releaseIfOversized();
         hasEnded = readEnd < end;
         heapBytes = partitions.values().stream().mapToLong(LogEntryOffsetIndex::heapBytes).sum();
         if (isSealed && hasEnded) {
@@ -250,7 +251,9 @@ public final class SegmentEntryIndex implements AutoCloseable {
         if (entrySearch.validateWithoutReadAhead(offset) != Verdict.VALID) {
             throw entrySearch.corruptionErrorAt(offset);
         }
-        return EncodedEntry.copyOf(entrySearch.frame());
+        EncodedEntry entry = EncodedEntry.ofStored(entrySearch.frame());
+        entrySearch.window().releaseIfOversized();
+        return entry;
     }
 
     private LogEntryOffsetIndex entriesOf(int partitionId) {

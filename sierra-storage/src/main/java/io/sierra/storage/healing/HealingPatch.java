@@ -14,6 +14,7 @@ import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -182,14 +183,17 @@ final class HealingPatch {
                 bounds.afterOffset,
                 bounds.beforeOffset,
                 bounds.indexedOffset < 0 ? offsetOfHeader(entry) : bounds.indexedOffset);
-        ByteBuffer record = ByteBuffer.allocate(RECORD_HEADER_BYTES + entry.lengthBytes());
-        spool.write(
-                record.putLong(bounds.indexedOffset)
-                        .putInt(entry.lengthBytes())
-                        .put(entry.frame())
-                        .flip(),
-                spoolEnd);
-        spoolEnd += record.capacity();
+        try (Arena arena = Arena.ofConfined()) {
+            ByteBuffer record =
+                    arena.allocate((long) RECORD_HEADER_BYTES + entry.lengthBytes()).asByteBuffer();
+            spool.write(
+                    record.putLong(bounds.indexedOffset)
+                            .putInt(entry.lengthBytes())
+                            .put(entry.frame())
+                            .flip(),
+                    spoolEnd);
+            spoolEnd += record.capacity();
+        }
     }
 
     private long offsetOfHeader(EncodedEntry entry) {
@@ -281,7 +285,9 @@ final class HealingPatch {
                 byte[] frame = new byte[header.getInt(Long.BYTES)];
                 spoolOffset += spool.read(ByteBuffer.wrap(frame), spoolOffset);
                 EncodedEntry entry = new EncodedEntry(frame);
-                writeEntry(target, range, entry);
+                try (Arena arena = Arena.ofConfined()) {
+                    writeEntry(target, range, entry, arena);
+                }
                 boolean isIndexed = entry.kind().hasEvents() || entry.kind() == FrameKind.LOST;
                 matchesIndex &= !isIndexed || header.getLong(0) == range.end;
             }
@@ -289,10 +295,12 @@ final class HealingPatch {
     }
 
     private void writeEntry(
-            DeviceFile target, ReplacementEntryPlacer.Range range, EncodedEntry entry)
+            DeviceFile target, ReplacementEntryPlacer.Range range, EncodedEntry entry, Arena arena)
             throws IOException {
         ByteBuffer frame =
-                allocate(entry.lengthBytes() + (isPaddable(entry) ? range.freeBytes() : 0));
+                arena.allocate(entry.lengthBytes() + (isPaddable(entry) ? range.freeBytes() : 0))
+                        .asByteBuffer()
+                        .order(ByteOrder.LITTLE_ENDIAN);
         frame.put(0, entry.frame());
         if (isPaddable(entry)) {
             frame.putInt(FrameLayout.LENGTH_OFFSET, frame.capacity());

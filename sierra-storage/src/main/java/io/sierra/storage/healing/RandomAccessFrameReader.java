@@ -14,6 +14,7 @@ import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
@@ -96,16 +97,22 @@ final class RandomAccessFrameReader implements AutoCloseable {
             return false;
         }
         FrameReader header = search().frame();
-        ByteBuffer copy = ByteBuffer.wrap(entry.frame().clone()).order(ByteOrder.LITTLE_ENDIAN);
+
         FrameStamp stamp =
                 new FrameStamp(
                         scan.segment(),
                         corrupt.start(),
                         header.durableEndOffset(),
                         header.watermark());
-        new FrameEncoder().updateStampAndChecksums(copy, 0, stamp);
-        return copy.getInt(FrameLayout.HEADER_CHECKSUM_OFFSET) == header.storedHeaderChecksum()
-                && copy.getInt(FrameLayout.BODY_CHECKSUM_OFFSET) == header.storedBodyChecksum();
+        try (Arena arena = Arena.ofConfined()) {
+            ByteBuffer copy =
+                    arena.allocate(entry.lengthBytes())
+                            .asByteBuffer()
+                            .order(ByteOrder.LITTLE_ENDIAN);
+            new FrameEncoder().updateStampAndChecksums(copy.put(0, entry.frame()), 0, stamp);
+            return copy.getInt(FrameLayout.HEADER_CHECKSUM_OFFSET) == header.storedHeaderChecksum()
+                    && copy.getInt(FrameLayout.BODY_CHECKSUM_OFFSET) == header.storedBodyChecksum();
+        }
     }
 
     private ValidFrameFinder search() throws IOException {

@@ -116,6 +116,16 @@ public final class FileWindow implements AutoCloseable {
         setLength(0);
     }
 
+    /** Frees a buffer that has grown beyond the default read length for one long range. */
+    public void releaseIfOversized() {
+        if (memory.byteSize() > Math.max(chunkBytes, CHUNK_BYTES)) {
+            free();
+            arena = null;
+            memory = MemorySegment.NULL;
+            invalidate();
+        }
+    }
+
     private void setLength(int lengthBytes) {
         bytes = memory.asSlice(0, lengthBytes);
         generation++;

@@ -743,6 +743,11 @@ public final class FrameCursor implements EventView, AutoCloseable {
         return isErased() ? StoredBytes.of(new byte[0]) : keep(frame().payload());
     }
 
+    /** Retains the body of the current frame, which compaction must not have shortened. */
+    public StoredBytes keepBody() {
+        return keep(frame().bodyView());
+    }
+
     private StoredBytes keep(MemorySegment bytes) {
         if (compressed != null && !bytes.isNative()) {
             return StoredBytes.of(bytes.toArray(ValueLayout.JAVA_BYTE));

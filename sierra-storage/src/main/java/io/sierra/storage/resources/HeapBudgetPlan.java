@@ -59,6 +59,9 @@ public final class HeapBudgetPlan {
         REPLICA_MESSAGES(Kind.TRANSIENT, 16, 64 << 20),
         REPLICA_READ_AHEAD(Kind.TRANSIENT, 32, 64 << 20),
         REMOTE_RESPONSES(Kind.TRANSIENT, 4),
+        OUTBOX_PER_NODE(Kind.TRANSIENT, 16, 16 << 20),
+        /** Large messages from other nodes, which are entirely outside the heap. */
+        RECEIVE_BUFFERS(Kind.TRANSIENT, 2),
         UNCOMMITTED_PER_PARTITION(Kind.TRANSIENT, 16, 8 << 20),
         EVENTS_PER_FEED_PAGE(Kind.TRANSIENT, 64, 8 << 20),
         PREFETCH_PER_FEED_PAGE(Kind.TRANSIENT, 64, 4 << 20),

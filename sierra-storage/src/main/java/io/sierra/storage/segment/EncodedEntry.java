@@ -6,12 +6,21 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A log entry in its on-disk frame encoding, as sent between replicas. The position-dependent
  * fields, including the checksums, are valid only on the sending replica.
+ *
+ * <p>Of a large transaction, replication keeps only the header on the heap. The sender has a {@link
+ * #isReference reference} to the frame in its segment, and the receiver a {@link #viewOf view} of
+ * the received message.
  */
 public final class EncodedEntry {
+    /** A transaction is large if its frame is longer than this. */
+    public static final int LARGE_BYTES = 1 << 20;
+
     /** Placeholder for the first sequence of a range that {@link #isRangeSuffix}. */
     private static final long UNKNOWN_SEQUENCE = -1;
 
@@ -27,8 +36,19 @@ public final class EncodedEntry {
     private static final VarHandle LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
+    /** The whole frame, or only the header of a reference or a view. */
     private final byte[] frame;
+
     private final FrameKind kind;
+    private final int lengthBytes;
+    private final @Nullable Place place;
+
+    /** Where the whole frame of a large transaction is. */
+    private sealed interface Place {}
+
+    private record InSegment(int segmentNumber, long fileOffset) implements Place {}
+
+    private record InBuffer(MemorySegment bytes) implements Place {}
 
     /**
      * Wraps an encoded frame, taking ownership of the array.
@@ -36,11 +56,17 @@ public final class EncodedEntry {
      * @throws IllegalArgumentException if the bytes are not a log entry
      */
     public EncodedEntry(byte[] frame) {
+        this(frame, frame.length, /* place= */ null);
+    }
+
+    private EncodedEntry(byte[] frame, int lengthBytes, @Nullable Place place) {
         this.frame = frame;
+        this.lengthBytes = lengthBytes;
+        this.place = place;
         boolean isFrame =
                 frame.length >= FrameLayout.HEADER_LENGTH
                         && (int) INT.get(frame, FrameLayout.MAGIC_OFFSET) == FrameLayout.MAGIC
-                        && frame.length
+                        && lengthBytes
                                 == FrameLayout.align(
                                         (int) INT.get(frame, FrameLayout.LENGTH_OFFSET));
         FrameKind kind =
@@ -48,9 +74,113 @@ public final class EncodedEntry {
                         ? FrameKind.ofCode((short) SHORT.get(frame, FrameLayout.KIND_OFFSET))
                         : null;
         if (kind == null || !kind.isLogEntry()) {
-            throw new IllegalArgumentException("invalid log entry of " + frame.length + " bytes");
+            throw new IllegalArgumentException("invalid log entry of " + lengthBytes + " bytes");
         }
         this.kind = kind;
+    }
+
+    /**
+     * Returns the entry that fills a buffer. A large transaction is not copied, and is valid only
+     * as long as the buffer.
+     */
+    public static EncodedEntry viewOf(ByteBuffer bytes) {
+        EncodedEntry view =
+                new EncodedEntry(
+                        headerAt(bytes, bytes.position()),
+                        bytes.remaining(),
+                        new InBuffer(MemorySegment.ofBuffer(bytes)));
+        return view.isLarge() ? view : view.onHeap();
+    }
+
+    /** Like {@link #copyOf(ByteBuffer, int)}, but returns a reference to a large transaction. */
+    public static EncodedEntry ofStaged(ByteBuffer buffer, int start, FrameStamp stamp) {
+        int length = buffer.position() - start;
+        return length > LARGE_BYTES
+                ? viewOf(buffer.slice(start, length))
+                        .storedAt(stamp.segment().segmentNumber(), stamp.fileOffset())
+                : copyOf(buffer, start);
+    }
+
+    /** Like {@link #copyOf(FrameReader)}, but returns a reference to a large transaction. */
+    public static EncodedEntry ofStored(FrameReader frame) {
+        if (!isLarge(frame.kind(), frame.storedBytes())) {
+            return copyOf(frame);
+        }
+        ByteBuffer header = ByteBuffer.allocate(FrameLayout.HEADER_LENGTH);
+        frame.copyHeader(header);
+        return new EncodedEntry(
+                header.array(),
+                frame.storedBytes(),
+                new InSegment(frame.segment().segmentNumber(), frame.fileOffset()));
+    }
+
+    private static byte[] headerAt(ByteBuffer buffer, int start) {
+        byte[] header = new byte[FrameLayout.HEADER_LENGTH];
+        buffer.get(start, header);
+        return header;
+    }
+
+    private static boolean isLarge(FrameKind kind, int lengthBytes) {
+        return lengthBytes > LARGE_BYTES && kind.hasEvents();
+    }
+
+    public boolean isLarge() {
+        return isLarge(kind, lengthBytes);
+    }
+
+    /** Returns a reference to this large transaction, which the local log has at this position. */
+    public EncodedEntry storedAt(int segmentNumber, long fileOffset) {
+        return new EncodedEntry(header(), lengthBytes, new InSegment(segmentNumber, fileOffset));
+    }
+
+    /** Returns true if this entry has only the header and the position of its frame. */
+    public boolean isReference() {
+        return place instanceof InSegment;
+    }
+
+    /** Requires {@link #isReference}. */
+    public int segmentNumber() {
+        return ((InSegment) Objects.requireNonNull(place)).segmentNumber();
+    }
+
+    /** Requires {@link #isReference}. */
+    public long fileOffset() {
+        return ((InSegment) Objects.requireNonNull(place)).fileOffset();
+    }
+
+    /** Returns this entry, or a copy of a view that outlives the view's buffer. */
+    public EncodedEntry onHeap() {
+        if (!(place instanceof InBuffer)) {
+            return this;
+        }
+        ByteBuffer copy = ByteBuffer.allocate(lengthBytes);
+        copyTo(copy);
+        return new EncodedEntry(copy.array());
+    }
+
+    /** Adds the frame to a buffer. Not for a reference. */
+    public void copyTo(ByteBuffer target) {
+        target.put(frame);
+        if (place != null) {
+            target.put(bytes().asSlice(frame.length).asByteBuffer());
+        }
+    }
+
+    /** Returns the frame for a {@link FrameReader}. Not for a reference. */
+    public MemorySegment bytes() {
+        return place instanceof InBuffer(MemorySegment bytes)
+                ? bytes
+                : MemorySegment.ofArray(frame());
+    }
+
+    /** Returns a copy of the frame's header. */
+    public byte[] header() {
+        return headerAt(ByteBuffer.wrap(frame), 0);
+    }
+
+    /** Returns the bytes that this entry occupies on the heap. */
+    public int heapBytes() {
+        return frame.length;
     }
 
     /** Copies the frame that lies between {@code start} and the buffer's position. */
@@ -123,13 +253,13 @@ public final class EncodedEntry {
     public FrameReader reader() {
         FrameReader reader =
                 new FrameReader(PLACEHOLDER_SEGMENT, "a log entry", MemorySegment.NULL);
-        reader.moveToUnverified(PLACEHOLDER_SEGMENT, MemorySegment.ofArray(frame()), 0);
+        reader.moveToUnverified(PLACEHOLDER_SEGMENT, bytes(), 0);
         return reader;
     }
 
     /** Returns a copy for which {@link #needsVersionCheck} is true. The mark is never stored. */
     public EncodedEntry withVersionCheck() {
-        EncodedEntry copy = new EncodedEntry(frame().clone());
+        EncodedEntry copy = new EncodedEntry(frame.clone(), lengthBytes, place);
         LONG.set(copy.frame, FrameLayout.DURABLE_END_OFFSET, VERSION_CHECK);
         return copy;
     }
@@ -149,7 +279,7 @@ public final class EncodedEntry {
      * which the receivers of all releases overwrite.
      */
     public EncodedEntry withTrimHorizon(long millis) {
-        EncodedEntry copy = new EncodedEntry(frame().clone());
+        EncodedEntry copy = new EncodedEntry(frame.clone(), lengthBytes, place);
         LONG.set(copy.frame, FrameLayout.WATERMARK_OFFSET, -millis);
         return copy;
     }
@@ -161,11 +291,14 @@ public final class EncodedEntry {
 
     /** Returns the frame's bytes, including alignment padding. Callers must not modify them. */
     public byte[] frame() {
+        if (place != null) {
+            throw new IllegalStateException("the frame of a large transaction is not on the heap");
+        }
         return frame;
     }
 
     public int lengthBytes() {
-        return frame.length;
+        return lengthBytes;
     }
 
     public FrameKind kind() {

@@ -74,14 +74,23 @@ public final class FrameEraser {
     public EncodedEntry copyErased(
             FrameReader frame, Predicate<FrameReader> isErased, Predicate<FrameReader> isExpired) {
         ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        writeUnpadded(frame, isErased, isExpired, bytes);
+        return EncodedEntry.copyOf(bytes, 0);
+    }
+
+    /** Like {@link #copyErased}, into a buffer that has room for the whole frame. */
+    public void writeUnpadded(
+            FrameReader frame,
+            Predicate<FrameReader> isErased,
+            Predicate<FrameReader> isExpired,
+            ByteBuffer target) {
         writeErased(
                 frame,
                 isErased,
                 isExpired,
                 /* lengthBytes= */ 0,
-                bytes,
+                target,
                 new FrameStamp(frame.segment(), 0, 0, 0));
-        return EncodedEntry.copyOf(bytes, 0);
     }
 
     /** Copies a segment's checkpoint frame, and sets its time of last erasure. */

@@ -792,6 +792,12 @@ public final class FrameReader {
         copy(metadataOffset() + metadataLengthBytes(), payloadLengthBytes(), target, index);
     }
 
+    /** Returns a view of the frame's body, without copying. */
+    public MemorySegment bodyView() {
+        requireVerifiedBody();
+        return data.asSlice(frame + HEADER_BYTES, lengthBytes() - HEADER_BYTES);
+    }
+
     /** Returns a view of the event's metadata, without copying. */
     public MemorySegment metadata() {
         return data.asSlice(metadataOffset(), metadataLengthBytes());

@@ -23,6 +23,7 @@ import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.write.BackPressureCounts.Cause;
 import io.sierra.storage.write.SegmentPreallocator.Shortage;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -407,12 +408,23 @@ public final class BucketWriter implements AutoCloseable {
             return rejection;
         }
         checkFilesInPlace(); // a newly created file would always pass this check
+        try (Arena arena = Arena.ofConfined()) {
+            return startNextSegment(neededBytes, releasesSpace, reserve, arena);
+        }
+    }
+
+    private @Nullable Failure startNextSegment(
+            long neededBytes,
+            boolean releasesSpace,
+            @Nullable ReservedSpaceWriteKind reserve,
+            Arena arena)
+            throws IOException {
         SegmentWriter ended = segmentWriter;
         assert ended.durableEnd() == ended.stagedEnd()
                 : "a segment must be fully durable before the next one is created";
         SegmentRollCarryOver carried;
         try {
-            carried = SegmentRollCarryOver.read(files, ended.segment(), logs, erasures);
+            carried = SegmentRollCarryOver.read(files, ended.segment(), logs, erasures, arena);
         } catch (StorageUnavailableException e) {
             return onRollFailed(new Shortage.Rejected(e.toString()), e.toString());
         }

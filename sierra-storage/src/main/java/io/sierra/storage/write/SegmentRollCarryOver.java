@@ -13,6 +13,7 @@ import io.sierra.storage.segment.ReplicaState;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -49,12 +50,14 @@ final class SegmentRollCarryOver {
      *
      * @param erasures committed tombstones. They can cover entries that will never commit here,
      *     because the partition has moved to other nodes
+     * @param arena holds the copies, which may amount to most of a segment
      */
     static SegmentRollCarryOver read(
             BucketFiles files,
             SegmentId segment,
             Collection<PartitionLog> logs,
-            TombstoneSet erasures)
+            TombstoneSet erasures,
+            Arena arena)
             throws IOException {
         List<ReplicaState> states = PartitionLog.replicaStates(logs);
         if (logs.stream().noneMatch(PartitionLog::hasUncommitted)) {
@@ -65,7 +68,7 @@ final class SegmentRollCarryOver {
         try (ValidFrameFinder search = new ValidFrameFinder(segment, file)) {
             for (PartitionLog log : logs) {
                 for (UncommittedEntry entry : log.uncommittedEntries()) {
-                    ByteBuffer frame = frameAt(search, entry.fileOffset(), erasures);
+                    ByteBuffer frame = frameAt(search, entry.fileOffset(), erasures, arena);
                     entries.add(new CarriedEntry(log, entry, frame));
                 }
             }
@@ -74,13 +77,14 @@ final class SegmentRollCarryOver {
     }
 
     private static ByteBuffer frameAt(
-            ValidFrameFinder search, long fileOffset, TombstoneSet erasures) throws IOException {
+            ValidFrameFinder search, long fileOffset, TombstoneSet erasures, Arena arena)
+            throws IOException {
         if (search.validateAt(fileOffset) != Verdict.VALID) {
             throw search.corruptionErrorAt(fileOffset);
         }
         FrameReader stored = search.frame();
         int length = stored.storedBytes();
-        ByteBuffer frame = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer frame = arena.allocate(length).asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
         if (erasures.coversAnyEvent(stored)) {
             new FrameEraser()
                     .writeErased(
