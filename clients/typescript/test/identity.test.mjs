@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Socket } from "node:net";
 import { describe, test } from "node:test";
 import { createClient } from "redis";
 import { Store } from "sierradb";
@@ -87,16 +88,24 @@ function callUntilRefused(node, call) {
   return call({ signal: cancel.signal });
 }
 
+/** Lets a start wait for every address, however slow the machine is. */
+function stopTimeouts(t) {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  t.mock.method(Socket.prototype, "setTimeout", () => {}); // the connect timeout of node-redis
+}
+
 describe("the start", LIMIT, () => {
   test("takes the store of most addresses, and logs the other", async (t) => {
+    stopTimeouts(t);
     const { nodes, connect, logged } = await startServers(t, hello("z"), hello("a"), hello("a"));
     await (await connect()).append("s", EVENTS);
     assert.deepEqual(nodes.map(streamsOf), [[], ["s"], []]);
     const text = `${nodes[0].address} leads to store z, but this client uses store a. ${ADVICE}`;
-    await eventually(() => logged(text).length === 1);
+    await eventually(() => logged(`sierradb: ${text}`).length === 1);
   });
 
   test("fails at a tie", async (t) => {
+    stopTimeouts(t);
     const { nodes, connect } = await startServers(t, hello("a"), hello("b"), hello(""));
     await assert.rejects(connect(), {
       message:

@@ -1,12 +1,16 @@
 // A partition without a leader holds its requests, and with them all later replies of a connection.
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { describe, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { promisify } from "node:util";
 import { createClient } from "redis";
 import { Store } from "sierradb";
 import { partitionOf } from "../dist/partition-key.js";
 import { MAX_SIDE_CONNECTIONS } from "../dist/routing/side-pool.js";
+import { CHECK_INTERVAL_MS, StallDetector } from "../dist/routing/stall-detector.js";
 import { EVENTS, eventually, FakeCluster } from "./fake-cluster.mjs";
-import { SILENCE } from "./fake-node.mjs";
+import { SILENCE, stopClock, until } from "./fake-node.mjs";
 
 const PARTITIONS = 64;
 const STREAMS = Array.from({ length: 400 }, (_, i) => `s${i}`);
@@ -105,4 +109,63 @@ describe("partitions without a leader", { timeout: 60_000 }, () => {
     await store.append(HEALTHY[0], EVENTS);
     assert.equal(third.received("EAPPEND").length, 1);
   });
+});
+
+test("a process lives while its call with a signal looks for another node", async (t) => {
+  const { cluster, node } = await startCluster(t);
+  const other = cluster.nodes[1];
+  node.script.EAPPEND = () => {
+    node.script.EAPPEND = undefined;
+    other.script.HELLO = () => SILENCE;
+    return new Error("TRYAGAIN no leader");
+  };
+  const program = `
+    import { Store } from "sierradb";
+    const store = await Store.connect(["${node.url}", "${other.url}"], { discovery: false });
+    await store.append("s", [{ name: "Added" }], { signal: new AbortController().signal });`;
+  const cwd = import.meta.dirname;
+  await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], { cwd });
+});
+
+test("a busy process does not repeat its appends", async (t) => {
+  const { cluster, node } = await startCluster(t);
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const advance = stopClock(t);
+  const store = await cluster.connect(t, { discovery: false });
+  const sockets = [...node.sockets];
+  for (const socket of sockets) socket.cork();
+  const appends = appendTo(store, HEALTHY);
+  await until(() => node.received("EAPPEND").length === HEALTHY.length);
+
+  advance(1000);
+  t.mock.timers.tick(CHECK_INTERVAL_MS);
+  await nextTurn();
+  for (const socket of sockets) socket.uncork();
+  await appends;
+  assert.equal(node.received("EAPPEND").length, HEALTHY.length);
+});
+
+test("a node that is always slow stalls only until the limit has adapted", (t) => {
+  const advance = stopClock(t);
+  const detector = new StallDetector();
+
+  /** Returns whether a connection counts as stalled before its reply arrives. */
+  function stalls(replyMs, name = "a") {
+    const connection = { endpoint: { name }, stalledMs: 0, hasAnsweredWithin: () => false };
+    while (connection.stalledMs < replyMs) {
+      advance(CHECK_INTERVAL_MS);
+      connection.stalledMs += CHECK_INTERVAL_MS;
+      detector.observe([connection]);
+      if (!detector.isStalled(connection)) continue;
+      detector.onGivenUp(connection);
+      return true;
+    }
+    return false;
+  }
+
+  const results = Array.from({ length: 100 }, () => stalls(1200));
+  assert.equal(results.lastIndexOf(true), 1);
+  assert(stalls(600, "another node"));
+  advance(15_000);
+  assert(stalls(600));
 });

@@ -1,3 +1,4 @@
+import { MAX_TIMER_MS } from "../arguments.js";
 import type { Connection, Gate } from "../connection.js";
 import type { Endpoint, Endpoints } from "../endpoints.js";
 import { isTransient, NotReadyError, SierraError } from "../errors.js";
@@ -117,7 +118,9 @@ export class StoreGuard implements Gate {
 
   /** Whether a new connection to one of the addresses leads to the client's store. */
   findsOwnNode(endpoints: readonly Endpoint[]): Promise<boolean> {
-    return this.watch.findsOwnNode(endpoints);
+    // A call waits for the result, and the connections that ask do not keep the process alive.
+    const keepAlive = setTimeout(() => {}, MAX_TIMER_MS);
+    return this.watch.findsOwnNode(endpoints).finally(() => clearTimeout(keepAlive));
   }
 
   /** Moves to a successor, and ends all use of the former store. */

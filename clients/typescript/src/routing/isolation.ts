@@ -4,15 +4,13 @@ import { type Link, placeholderUntil } from "../transport.js";
 import type { Discovery } from "./discovery.js";
 import type { Lane } from "./lane.js";
 import { SideLink, SidePool } from "./side-pool.js";
+import { CHECK_INTERVAL_MS, StallDetector } from "./stall-detector.js";
 
-/** A shared connection without a reply for this time is given up if other requests wait on it. */
-const STALL_MS = 500;
 /** A partition's patience doubles with each of its failures. See `SidePool`. */
 const MIN_PATIENCE_MS = 250;
 const MAX_PATIENCE_MS = 8000;
 /** After this time without a side link, all partitions share connections again. */
 const CALM_MS = 15_000;
-const CHECK_INTERVAL_MS = 50;
 
 /**
  * Keeps partitions without a leader off the shared connections. A node holds their requests for
@@ -30,6 +28,7 @@ export class Isolation {
   private readonly links = new Map<number, SideLink>();
   /** By the name of the node's address. */
   private readonly pools = new Map<string, SidePool>();
+  private readonly stalls = new StallDetector();
   private timer?: NodeJS.Timeout;
 
   constructor(
@@ -43,7 +42,7 @@ export class Isolation {
    * undefined if earlier attempts must end first.
    */
   linkFor(partition: number, shared: Link): Link | undefined {
-    // The check follows the event loop's poll, so that a busy process is not taken for a stall.
+    // The check follows the event loop's poll, which reads the replies that have arrived.
     this.timer ??= setInterval(() => setImmediate(() => this.check()), CHECK_INTERVAL_MS).unref();
     const isSuspect = this.isAlert || this.discovery.isLeaderless(partition);
     if (!isSuspect || this.proven.has(partition)) return shared;
@@ -111,13 +110,7 @@ export class Isolation {
   private check(): void {
     if (!this.timer) return;
     const busy = this.lanes.filter((lane) => lane.attempts > 0);
-    for (const { link, attempts } of busy) {
-      if (!(link instanceof Connection) || link.stalledMs < STALL_MS) continue;
-      if (link.requests <= attempts) continue; // the partition delays only itself
-      this.alert();
-      this.proven.clear();
-      link.close(new DisplacedError());
-    }
+    this.closeStalledConnections(busy);
     // The failures before an election must not count against the new leader.
     for (const partition of this.failures.keys()) {
       if (this.discovery.isLeaderless(partition)) this.failures.delete(partition);
@@ -131,6 +124,19 @@ export class Isolation {
     const isActive = this.isAlert || this.pools.size > 0;
     if (isActive && performance.now() - this.lastNeededAt >= CALM_MS) this.calmDown();
     if (!isActive && busy.length === 0) this.stopChecks();
+  }
+
+  private closeStalledConnections(busy: readonly Lane[]): void {
+    const shared = busy.map(({ link }) => link).filter((link) => link instanceof Connection);
+    this.stalls.observe(new Set(shared));
+    for (const { link, attempts } of busy) {
+      if (!(link instanceof Connection) || !this.stalls.isStalled(link)) continue;
+      if (link.requests <= attempts) continue; // the partition delays only itself
+      this.alert();
+      this.proven.clear();
+      this.stalls.onGivenUp(link);
+      link.close(new DisplacedError());
+    }
   }
 
   private calmDown(): void {
