@@ -158,7 +158,7 @@ final class HandshakeExchange {
 
     /** Records the lineage of a new cluster. Call before the node founds it. */
     void beginLineageOf(UUID cluster) throws IOException {
-        lineages.found(cluster, isEmpty);
+        lineages.found(cluster);
     }
 
     /** Gives an empty node the restore marks and the lineage of a cluster. Call before it joins. */
@@ -189,7 +189,7 @@ final class HandshakeExchange {
             lineages.adopt(hello.knowledge().known());
         } catch (IOException e) {
             LOG.error(
-                    "failed to save the marks of the cluster's restore in the data directory;"
+                    "failed to save the cluster's store ids or restore marks in the data directory;"
                             + " retrying at the next handshake",
                     e);
         }

@@ -54,11 +54,10 @@ final class LineagePropagator {
         return own == null ? Set.of() : Set.of(PREFIX + own.encode());
     }
 
-    /** Makes a new cluster descend from the node's store, unless that store is new and empty. */
-    void found(UUID clusterId, boolean isEmpty) throws IOException {
-        UUID id = StoreLineage.idOfCluster(clusterId);
+    /** Makes a new cluster descend from the node's store, which may have clients even if empty. */
+    void found(UUID clusterId) throws IOException {
         StoreLineage parent = StoreLineageFile.ofSingleServer(device, StoreMetadata.read(device));
-        set(isEmpty && parent.ancestors().isEmpty() ? StoreLineage.of(id) : parent.leadingTo(id));
+        set(parent.leadingTo(StoreLineage.idOfCluster(clusterId)));
     }
 
     /**

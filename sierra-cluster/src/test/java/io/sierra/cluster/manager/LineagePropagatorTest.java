@@ -46,10 +46,10 @@ final class LineagePropagatorTest {
     }
 
     @Test
-    void emptyCluster_hasNoAncestors() throws IOException {
-        unjoined(founder).found(CLUSTER, /* isEmpty= */ true);
+    void cluster_descendsFromItsFounder_evenIfThatIsEmpty() throws IOException {
+        unjoined(founder).found(CLUSTER);
 
-        assertThat(lineageOf(founder).ids()).containsExactly(ID);
+        assertThat(lineageOf(founder).ids()).containsExactly(ID, original);
     }
 
     @Test
@@ -57,8 +57,8 @@ final class LineagePropagatorTest {
         StoreLineageFile.fork(founder, StoreLineage.of(original));
         UUID restored = StoreLineageFile.ofSingleServer(founder, StoreMetadata.read(founder)).id();
 
-        unjoined(founder).found(OTHER_CLUSTER, /* isEmpty= */ false);
-        unjoined(founder).found(CLUSTER, /* isEmpty= */ false);
+        unjoined(founder).found(OTHER_CLUSTER);
+        unjoined(founder).found(CLUSTER);
 
         assertThat(lineageOf(founder).ids()).containsExactly(ID, restored, original);
     }
@@ -73,7 +73,7 @@ final class LineagePropagatorTest {
 
     @Test
     void memberWithoutTheFile_getsItFromAnother_andErasesNoAncestor() throws IOException {
-        unjoined(founder).found(CLUSTER, /* isEmpty= */ false);
+        unjoined(founder).found(CLUSTER);
 
         member(founder).adopt(member(second).names());
         member(second).adopt(member(founder).names());
@@ -84,7 +84,7 @@ final class LineagePropagatorTest {
 
     @Test
     void memberThatCannotSaveTheLineage_reportsIt() throws IOException {
-        unjoined(founder).found(CLUSTER, /* isEmpty= */ false);
+        unjoined(founder).found(CLUSTER);
         FaultyDevice failing = new FaultyDevice(second);
         LineagePropagator node = member(failing);
         failing.faults().crashAfter(0);

@@ -137,10 +137,17 @@ final class StoreIdsTest {
 
     @Test
     @SystemTest
-    void newCluster_hasNoAncestors_andKeepsItsIdAfterARestart() throws Exception {
+    void clusterOfAnEmptyServer_descendsFromIt_andKeepsItsIdsAfterARestart() throws Exception {
+        List<String> single;
+        try (RealServer server = RealServer.with(STORE, home.resolve("new/node0"));
+                RespClient client = new RespClient(server.address())) {
+            single = idsOf(client);
+        }
+
         List<String> ids = serveCluster("new");
 
-        assertThat(ids).hasSize(1).isEqualTo(serveCluster("new"));
+        assertDescends(ids, single);
+        assertThat(serveCluster("new")).isEqualTo(ids);
     }
 
     @Test
