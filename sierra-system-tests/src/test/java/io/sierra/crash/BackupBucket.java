@@ -94,10 +94,13 @@ final class BackupBucket implements AutoCloseable {
                         .equals("E");
     }
 
-    int countBases() {
-        return client.listObjectsV2(request -> request.bucket("backups").prefix("shop/manifests/"))
+    long countBases() {
+        return client
+                .listObjectsV2(request -> request.bucket("backups").prefix("shop/manifests/"))
                 .contents()
-                .size();
+                .stream()
+                .filter(object -> object.key().endsWith(".json"))
+                .count();
     }
 
     /**

@@ -206,7 +206,9 @@ final class StreamTrimScenario implements AutoCloseable {
         try (Stream<Path> manifests = Files.list(target.resolve("manifests"))) {
             ids =
                     manifests
-                            .map(file -> String.valueOf(file.getFileName()).replace(".json", ""))
+                            .map(file -> String.valueOf(file.getFileName()))
+                            .filter(file -> file.endsWith(".json"))
+                            .map(file -> file.replace(".json", ""))
                             .sorted()
                             .toList();
         }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.meta.BackupTimestampFiles;
+import io.sierra.storage.meta.StoreLineage;
+import io.sierra.storage.meta.StoreLineageFile;
 import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import io.sierra.tools.store.S3Server;
@@ -59,6 +61,11 @@ final class S3BackupTest {
             assertThat(run(s3, "backup", s3.url("files"), "--dir=" + home.resolve("live")))
                     .contains(": 4 events");
             assertThat(run(s3, "backup", s3.url("files"), "--verify")).contains("verified");
+            run(s3, "backup", s3.url("copy"), "--dir=" + home.resolve("copy"));
+            run(s3, "restore", s3.url("copy"), "--dir=" + home.resolve("second"));
+            assertThat(StoreLineage.of(idsOf("copy").ancestors().getFirst()))
+                    .isEqualTo(server.node().lineage());
+            assertThat(idsOf("second").ancestors()).isEqualTo(idsOf("copy").ids());
         }
         try (RealServer copy = RealServer.withSmallSegmentsIn(home.resolve("copy"));
                 RespClient client = new RespClient(copy.address())) {
@@ -102,6 +109,11 @@ final class S3BackupTest {
                 Thread.sleep(20);
             }
         }
+    }
+
+    private StoreLineage idsOf(String directory) throws IOException {
+        return StoreLineage.decode(
+                Files.readString(home.resolve(directory).resolve(StoreLineageFile.PATH)));
     }
 
     private static String run(S3Server s3, String... arguments) throws Exception {

@@ -160,7 +160,8 @@ final class FencedNodeTest {
             // Some requests wait for a leader, so all of them wait concurrently.
             for (String request : REQUESTS) {
                 clients.add(cluster.nodes.connect(INTRUDER));
-                clients.getLast().call("HELLO", "3");
+                assertThat(clients.getLast().call("HELLO", "3"))
+                        .contains("store_id\r\n$0\r\n", "store_ancestors\r\n*0\r\n");
                 for (String command : request.replace("EVENT", eventId).split(";", -1)) {
                     clients.getLast().send(command.split(" ", -1));
                 }
