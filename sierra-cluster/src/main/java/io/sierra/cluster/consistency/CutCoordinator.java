@@ -1,7 +1,7 @@
 package io.sierra.cluster.consistency;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.replica.CutWritePause;
-import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
 import java.io.IOException;
 import java.nio.ByteBuffer;

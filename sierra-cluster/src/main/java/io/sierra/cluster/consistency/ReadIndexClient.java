@@ -1,5 +1,6 @@
 package io.sierra.cluster.consistency;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
@@ -7,7 +8,6 @@ import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.replica.TermReport;
 import io.sierra.cluster.routing.MessageReader;
-import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.reply.Failure;

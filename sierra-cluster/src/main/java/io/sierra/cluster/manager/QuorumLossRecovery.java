@@ -1,5 +1,6 @@
 package io.sierra.cluster.manager;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.manager.QuorumRecoveryPlan.Copy;
 import io.sierra.cluster.manager.RecoveryMessage.Request;
 import io.sierra.cluster.manager.RecoveryMessage.Response;
@@ -12,7 +13,6 @@ import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.routing.PeerCalls;
-import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;

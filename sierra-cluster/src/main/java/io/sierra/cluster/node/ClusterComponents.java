@@ -38,10 +38,8 @@ import io.sierra.cluster.replica.ReplicaContext;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaMemoryLimits;
 import io.sierra.cluster.replica.ReplicaStateTable;
-import io.sierra.cluster.replica.ReplicationSender;
 import io.sierra.cluster.routing.AppendFeatureGate;
 import io.sierra.cluster.routing.AppendRouter;
-import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ReplicaLogGapReport;
 import io.sierra.cluster.transport.PeerTransport;
@@ -139,7 +137,7 @@ final class ClusterComponents {
                 new ControlService(
                         options.nodeIndex(),
                         remote,
-                        transport::send,
+                        transport,
                         new ControlHandler(shared.ages()));
 
         // Clones, replication and appends
@@ -174,7 +172,7 @@ final class ClusterComponents {
                         options.nodeIndex(),
                         partitioning.partitionCount(),
                         replicas::pauseWrites,
-                        transport::send,
+                        transport,
                         () -> nodes().liveNodes(),
                         readIndex::requestReadIndex);
         this.erasures =
@@ -201,12 +199,12 @@ final class ClusterComponents {
         this.manager = newManager(shared, device, zone);
         this.recovery =
                 new QuorumLossRecovery(
-                        options.nodeIndex(), store, manager, replicas, remote, transport::send);
+                        options.nodeIndex(), store, manager, replicas, remote, transport);
         this.healing =
                 new HealingService(
                         store,
                         new HealingPeers(),
-                        PeerMessageSender.of(transport),
+                        transport,
                         recoveryBytesPerSecond());
         shared.table().setLeaderChangeListener(this::onLeaderChanged);
         this.deadlines = newDeadlineService(device, deadlineOptions, monitors);
@@ -253,7 +251,7 @@ final class ClusterComponents {
                         device,
                         new LiveCloneClusterView(
                                 options.nodeIndex(), device, this::nodes, shared.table(), known),
-                        transport::send,
+                        transport,
                         cloneOptions,
                         recoveryBytesPerSecond(),
                         () -> TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime()),
@@ -266,7 +264,7 @@ final class ClusterComponents {
         NodeIdentity identity = shared.identity();
         return new ReplicaContext(
                 new Member(identity.nodeIndex(), identity.incarnation()),
-                ReplicationSender.of(transport),
+                transport,
                 shared.table(),
                 this::onCommitted,
                 this::onLostData,
@@ -287,7 +285,7 @@ final class ClusterComponents {
                 known::leaderOf,
                 replicas::offer,
                 this::admits,
-                PeerMessageSender.of(transport),
+                transport,
                 visibility,
                 options.patience(),
                 runtime.nanoClock(),
@@ -305,7 +303,7 @@ final class ClusterComponents {
                 known,
                 table,
                 replicas,
-                transport::send,
+                transport,
                 connectivity,
                 visibility,
                 options.patience(),

@@ -5,7 +5,6 @@ import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.replica.ReplicaStateTable;
-import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.JGroupsTransport;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.storage.age.SegmentAges;
@@ -50,7 +49,7 @@ public record SharedComponents(
                         table,
                         store.reader(),
                         store::failureOf,
-                        PeerMessageSender.of(transport),
+                        transport,
                         options.patience());
         return new SharedComponents(options, identity, transport, table, remote, ages);
     }

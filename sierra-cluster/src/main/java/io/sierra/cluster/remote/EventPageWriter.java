@@ -31,7 +31,6 @@ final class EventPageWriter implements EventVisitor, AutoCloseable {
      * @param allowedBytes the longest response for which the requesting node has memory
      */
     EventPageWriter(MessageWriter out, long allowedBytes) {
-
         this.out = out;
         this.allowedBytes = allowedBytes;
     }

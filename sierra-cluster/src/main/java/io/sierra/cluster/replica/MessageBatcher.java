@@ -1,5 +1,6 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.transport.StreamedMessage;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.nio.ByteBuffer;
@@ -19,11 +20,11 @@ final class MessageBatcher {
     /** Capacity above which a buffer is released after sending. */
     private static final int MAX_KEPT_BYTES = 2 * MAX_BATCH_BYTES;
 
-    private final ReplicationSender links;
+    private final PeerMessageSender links;
 
     private final Map<Integer, ByteBuffer> batchesByNode = new HashMap<>();
 
-    MessageBatcher(ReplicationSender links) {
+    MessageBatcher(PeerMessageSender links) {
         this.links = links;
     }
 
@@ -47,7 +48,7 @@ final class MessageBatcher {
         if (batch != null && batch.position() > 0) {
             send(node, batch);
         }
-        links.stream(node, message);
+        var _ = links.stream(node, message);
     }
 
     private static ByteBuffer grow(@Nullable ByteBuffer batch, int length) {
@@ -67,7 +68,7 @@ final class MessageBatcher {
     }
 
     private void send(int node, ByteBuffer batch) {
-        links.send(node, Arrays.copyOf(batch.array(), batch.position()));
+        var _ = links.send(node, Arrays.copyOf(batch.array(), batch.position()));
         batch.clear();
     }
 }

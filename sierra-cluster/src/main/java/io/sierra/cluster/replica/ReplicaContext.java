@@ -1,5 +1,6 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicationTimeouts;
@@ -21,7 +22,7 @@ import java.util.random.RandomGenerator;
  */
 public record ReplicaContext(
         Member self,
-        ReplicationSender links,
+        PeerMessageSender links,
         ReplicaStateTable table,
         IntConsumer onBatch,
         LongConsumer onForgotten,

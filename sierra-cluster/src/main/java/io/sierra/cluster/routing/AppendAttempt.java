@@ -1,5 +1,7 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.transport.PeerMessageSender;
+
 /** One attempt to submit a client's append to the presumed leader. */
 final class AppendAttempt extends RoutedAppend {
     private final PendingClientAppend append;

@@ -31,7 +31,6 @@ sealed interface AppendForwardingMessage {
             boolean reportsIdConflictLast)
             implements AppendForwardingMessage {
         byte[] toBytes() {
-
             MessageWriter out =
                     new MessageWriter(
                             Math.toIntExact(

@@ -1,5 +1,6 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.Partitioning;

@@ -1,5 +1,6 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.io.InterruptedIOException;

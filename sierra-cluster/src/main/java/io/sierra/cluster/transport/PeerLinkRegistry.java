@@ -121,7 +121,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
         return link != null && link.offer(message);
     }
 
-    /** See {@link PeerTransport#stream}. */
+    /** See {@link PeerMessageSender#stream}. */
     boolean stream(int node, StreamedMessage message) {
         PeerLink link = activeLinks.get(node);
         if (link == null) {

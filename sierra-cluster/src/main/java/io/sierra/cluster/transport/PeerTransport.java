@@ -3,8 +3,8 @@ package io.sierra.cluster.transport;
 import io.sierra.storage.read.OffHeapBytes;
 import java.io.IOException;
 
-/** Carries messages between nodes. A message may be lost, duplicated, reordered or minutes late. */
-public interface PeerTransport extends AutoCloseable {
+/** Discovers the other nodes, and carries messages between them. */
+public interface PeerTransport extends PeerMessageSender, AutoCloseable {
     /** Receives messages on transport threads, so it must only queue them and return. */
     interface Listener {
         /**
@@ -40,20 +40,6 @@ public interface PeerTransport extends AutoCloseable {
      * the process that connected last receives the messages.
      */
     default void selectIncarnation(int node, long incarnation) {}
-
-    /**
-     * Queues a message for a node. Never blocks; callable from any thread, including listeners.
-     *
-     * @param message ownership passes to the transport
-     * @return false if the message was dropped because the node is down or its queue is full
-     */
-    boolean send(int node, byte[] message);
-
-    /**
-     * Like {@link #send}, for a large message, which the transport closes in any case. Until then,
-     * later messages may overtake it.
-     */
-    boolean stream(int node, StreamedMessage message);
 
     /** Leaves the group gracefully, so that the other nodes need not detect a failure. */
     @Override

@@ -2,6 +2,7 @@ package io.sierra.cluster.transport;
 
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.StoredBytes;
+import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamedMessage implements AutoCloseable {
     /** A longer message is streamed, and is received outside the heap. */
-    public static final int THRESHOLD_BYTES = 1 << 20;
+    public static final int THRESHOLD_BYTES = EncodedEntry.LARGE_BYTES;
 
     private final int lengthBytes;
     private final IntFunction<@Nullable StoredBytes> parts;

@@ -1,12 +1,12 @@
 package io.sierra.cluster.consistency;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaStateTable;
-import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.Partitioning;

@@ -1,10 +1,10 @@
 package io.sierra.cluster.health;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaStateTable;
-import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
 import java.nio.ByteBuffer;
 import java.util.Set;

@@ -3,6 +3,7 @@ package io.sierra.cluster.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicationTimeouts;
@@ -120,10 +121,11 @@ final class AppendCostTest {
                             TestOptions.smallSegments(PARTITIONS, 1).withSegmentSizeBytes(4 << 20),
                             InstantSource.system());
             stores.add(store);
-            ReplicationSender links =
+            PeerMessageSender links =
                     (to, bytes) -> {
                         messages++;
                         nodes.get(to).onMessages(member.node(), ByteBuffer.wrap(bytes));
+return true;
                     };
             ReplicaContext context =
                     new ReplicaContext(

@@ -52,7 +52,7 @@ final class ReadIndexClientTest {
         ReplicaContext context =
                 new ReplicaContext(
                         SELF,
-                        (_, _) -> {},
+                        (_, _) -> true,
                         table,
                         _ -> {},
                         _ -> {},

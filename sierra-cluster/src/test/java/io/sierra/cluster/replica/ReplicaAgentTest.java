@@ -102,14 +102,15 @@ final class ReplicaAgentTest {
         store.close();
     }
 
-    private void noteSent(ByteBuffer messages) {
+    private boolean noteSent(ByteBuffer messages) {
         while (messages.hasRemaining()) {
             MessageCodec.Envelope envelope = MessageCodec.read(messages);
             if (envelope.partitionId() == 0) {
                 sent.add(envelope.message());
                 reportedAtLastMessage = table.termReportOf(0);
-            }
-        }
+}
+}
+return true;
     }
 
     private int doWork() {

@@ -2,12 +2,12 @@ package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.health.SimulatedNodeMonitor;
 import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.RemoteReadManager;
-import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.sim.VirtualTimeScheduler;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.Partitioning;
@@ -68,7 +68,7 @@ final class ScaleNode implements AutoCloseable {
         ReplicaContext context =
                 new ReplicaContext(
                         self,
-                        sender::send,
+                        sender,
                         table,
                         _ -> onCommitted(),
                         _ -> {},

@@ -3,6 +3,7 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.SimulationEnvironment.MICRO;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.clone.CloneContext;
 import io.sierra.cluster.clone.CloneService;
 import io.sierra.cluster.config.CloneOptions;
@@ -84,7 +85,7 @@ final class SimulatedProcess {
             String zone,
             SimulatedDisk disk,
             CommittedEventsModel confirmed,
-            ReplicationSender links,
+            PeerMessageSender links,
             boolean clones)
             throws IOException {
         this.world = world;
@@ -109,12 +110,11 @@ final class SimulatedProcess {
             this.self = new Member(index, identity.incarnation());
             this.table = new ReplicaStateTable(world.partitioning().partitionCount());
             this.seenEnds = new long[world.partitioning().partitionCount()];
-            ReplicationSender ownLinks =
+            PeerMessageSender ownLinks =
                     (node, message) -> {
-                        if (!disk.isDown()) { // a crashed process sends nothing
-                            links.send(node, message);
-                        }
-                    };
+ boolean isUp = !disk.isDown(); // a crashed process sends nothing
+ return !isUp || links.send(node, message);
+};
             this.replicas =
                     new ReplicaManager(
                             world.partitioning(),
@@ -143,10 +143,7 @@ final class SimulatedProcess {
                             table,
                             store.reader(),
                             replicas,
-                            (node, message) -> {
-                                ownLinks.send(node, message);
-                                return true;
-                            },
+                            ownLinks,
                             this::nanoTime,
                             world.random());
             this.membership =
@@ -174,7 +171,7 @@ final class SimulatedProcess {
         tickClients();
     }
 
-    private CloneService cloneService(ReplicationSender links, NodeIdentity identity)
+    private CloneService cloneService(PeerMessageSender links, NodeIdentity identity)
             throws IOException {
         return new CloneService(
                 new CloneContext(
@@ -182,10 +179,7 @@ final class SimulatedProcess {
                         disk.device(),
                         new SimulatedClusterView(
                                 membership.state(), disk.device(), table, clientSide.known()),
-                        (node, message) -> {
-                            links.send(node, message);
-                            return true;
-                        },
+                        links,
                         new CloneOptions(true, _ -> null),
                         /* bytesPerSecond= */ 1L << world.random().nextInt(18, 24),
                         () -> nanoTime() / MILLI,

@@ -248,7 +248,7 @@ final class SimulatedServer {
         }
     }
 
-    private void send(int node, byte[] message) {
+    private boolean send(int node, byte[] message) {
         world.note("%d > %d: %s", index, node, new LazyMessageFormatter(message));
         network.send(
                 index,
@@ -257,8 +257,9 @@ final class SimulatedServer {
                     SimulatedProcess running = all.get(node).process();
                     if (running != null) {
                         running.receive(index, message);
-                    }
-                });
+}
+});
+return true;
     }
 
     private void lookAround(long start) {
