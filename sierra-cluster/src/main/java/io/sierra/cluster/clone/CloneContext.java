@@ -1,7 +1,7 @@
 package io.sierra.cluster.clone;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.storage.clone.CloneStagingDirectory;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;

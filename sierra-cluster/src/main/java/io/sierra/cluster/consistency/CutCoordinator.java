@@ -1,8 +1,8 @@
 package io.sierra.cluster.consistency;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.replica.CutWritePause;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.sierra.cluster.consistency;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
@@ -10,6 +9,7 @@ import io.sierra.cluster.replica.TermReport;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.reply.Failure;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package io.sierra.cluster.consistency;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.reply.Failure;
 import java.util.ArrayList;
 import java.util.HashMap;

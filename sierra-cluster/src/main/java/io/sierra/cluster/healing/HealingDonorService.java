@@ -1,7 +1,7 @@
 package io.sierra.cluster.healing;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.healing.HealingDonors;
 import io.sierra.storage.healing.HealingEntryDonor;

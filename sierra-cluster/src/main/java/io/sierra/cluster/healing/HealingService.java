@@ -1,11 +1,11 @@
 package io.sierra.cluster.healing;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.partition.ReplicaLogSummary;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ReplicaLogGapReport;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.storage.concurrent.PeriodicTask;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.healing.HealingContext;

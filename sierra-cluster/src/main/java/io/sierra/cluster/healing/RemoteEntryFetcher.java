@@ -1,9 +1,9 @@
 package io.sierra.cluster.healing;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.PeerCalls;
 import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.storage.healing.HealingDonors;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;

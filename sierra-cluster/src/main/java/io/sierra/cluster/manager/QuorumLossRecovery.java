@@ -1,6 +1,5 @@
 package io.sierra.cluster.manager;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.manager.QuorumRecoveryPlan.Copy;
 import io.sierra.cluster.manager.RecoveryMessage.Request;
 import io.sierra.cluster.manager.RecoveryMessage.Response;
@@ -16,6 +15,7 @@ import io.sierra.cluster.routing.PeerCalls;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.segment.SequenceJump;

@@ -135,10 +135,7 @@ final class ClusterComponents {
         this.onBatch = onBatch;
         this.control =
                 new ControlService(
-                        options.nodeIndex(),
-                        remote,
-                        transport,
-                        new ControlHandler(shared.ages()));
+                        options.nodeIndex(), remote, transport, new ControlHandler(shared.ages()));
 
         // Clones, replication and appends
         shared.table().setMinimumVotersSource(this::minimumVoters);
@@ -201,11 +198,7 @@ final class ClusterComponents {
                 new QuorumLossRecovery(
                         options.nodeIndex(), store, manager, replicas, remote, transport);
         this.healing =
-                new HealingService(
-                        store,
-                        new HealingPeers(),
-                        transport,
-                        recoveryBytesPerSecond());
+                new HealingService(store, new HealingPeers(), transport, recoveryBytesPerSecond());
         shared.table().setLeaderChangeListener(this::onLeaderChanged);
         this.deadlines = newDeadlineService(device, deadlineOptions, monitors);
 

@@ -1,9 +1,9 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.Published;

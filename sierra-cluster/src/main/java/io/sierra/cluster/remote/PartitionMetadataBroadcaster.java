@@ -1,11 +1,11 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.replica.ReplicaStateView;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.util.BitSet;

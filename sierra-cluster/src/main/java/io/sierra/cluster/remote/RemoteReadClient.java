@@ -1,11 +1,11 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.remote.ResponseMemoryLimiter.Reservation;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.PeerCalls;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
 import java.io.InterruptedIOException;

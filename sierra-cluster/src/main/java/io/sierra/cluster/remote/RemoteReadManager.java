@@ -1,10 +1,10 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;

@@ -1,8 +1,8 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.TrimTombstoneMetadata;

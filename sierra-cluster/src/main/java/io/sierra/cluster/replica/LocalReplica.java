@@ -239,6 +239,9 @@ final class LocalReplica implements ReplicaActions {
 
     void onMessage(long time, Member from, ReplicationMessage message) {
         isDisposable &= !(message instanceof ReplicationMessage.Append);
+        if (message instanceof ReplicationMessage.Ack && protocol.isLeading()) {
+            messages.onAck(from);
+        }
         protocol.onMessage(time, from, message);
     }
 

@@ -6,6 +6,7 @@ import io.sierra.cluster.partition.ReplicaLogSummary;
 import io.sierra.cluster.partition.ReplicationMessage;
 import io.sierra.cluster.partition.TermIndex;
 import io.sierra.cluster.transport.PerThreadMessageBatch;
+import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -57,6 +58,9 @@ public final class ReplicaAgent implements Runnable {
     private static final int BATCH_HISTORY_BYTES = 4 << 20;
 
     private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(8);
+
+    /** The longest append that a hung thread accepts, so that a full mailbox stays small. */
+    private static final int HUNG_APPEND_BYTES = 1 << 10;
 
     /** How long shutdown waits for leadership transfers. */
     private static final long HAND_OVER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -133,12 +137,25 @@ public final class ReplicaAgent implements Runnable {
         if (mailbox.isClosed()) {
             return new Failure.ShuttingDown();
         }
-        if (mailbox.offer(request)) {
+        if (!wouldPileUp(request) && mailbox.offer(request)) {
             return null;
         }
         Bucket bucket = bucketOf(partitionOf(request)).bucket();
         bucket.backPressureCounts().increment(Cause.WRITER_QUEUE);
         return new Failure.MailboxFull(bucket.bucketId());
+    }
+
+    /** An append that times out leaves the connection budget, but stays in the mailbox. */
+    private boolean wouldPileUp(AppendRequest request) {
+        long lengthBytes = 0;
+        for (NewEvent event : request.events()) {
+            lengthBytes += (long) event.payload().length + event.metadata().length;
+        }
+        return lengthBytes > HUNG_APPEND_BYTES && mailbox.size() > 0 && isHung();
+    }
+
+    private boolean isHung() {
+        return nanoTime.getAsLong() - lastRoundNanos >= HUNG_NANOS;
     }
 
     public int queuedAppendCount() {
@@ -331,7 +348,7 @@ public final class ReplicaAgent implements Runnable {
 
     /** Returns false for a thread that hangs, whose partitions must fail over instead. */
     boolean isOverloaded() {
-        return timeouts.isOverloaded() && nanoTime.getAsLong() - lastRoundNanos < HUNG_NANOS;
+        return timeouts.isOverloaded() && !isHung();
     }
 
     void setClusterOverloaded(boolean overloaded) {

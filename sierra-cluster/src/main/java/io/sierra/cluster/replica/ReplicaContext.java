@@ -1,9 +1,9 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicationTimeouts;
+import io.sierra.cluster.transport.PeerMessageSender;
 import java.time.InstantSource;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;

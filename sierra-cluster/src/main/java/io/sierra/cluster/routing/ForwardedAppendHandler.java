@@ -1,7 +1,7 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendResult.Appended;

@@ -16,10 +16,15 @@ final class PendingClientAppend {
     private final AppendSink attemptSink;
     private final long deadlineNanos;
     private final long lengthBytes;
-    private final @Nullable StreamedAppend streamed;
     private long number;
     private @Nullable AppendAttempt lastAttempt;
     private long firstSeries;
+
+    /** The messages of a large append to the node of the last attempt. */
+    private @Nullable StreamedAppend streamed;
+
+    /** Whether an attempt before those of {@link #streamed} may have stored the events. */
+    private boolean mayBeStoredElsewhere;
 
     /** Whether an attempt before the last one may have stored the events. */
     private boolean mayBeStoredBefore;
@@ -39,8 +44,6 @@ final class PendingClientAppend {
         this.attemptSink = attemptSink;
         this.deadlineNanos = deadlineNanos;
         this.lengthBytes = ForwardedAppendCodec.lengthBytes(request.events(), request.checks());
-        this.streamed =
-                lengthBytes > StreamedMessage.THRESHOLD_BYTES ? new StreamedAppend(command) : null;
     }
 
     /** Returns the approximate length of the forwarded append, rounded down. */
@@ -48,7 +51,7 @@ final class PendingClientAppend {
         return lengthBytes >> 20;
     }
 
-    /** Returns null unless the append is large. */
+    /** Returns null unless the append is large and has been attempted. */
     @Nullable StreamedAppend streamed() {
         return streamed;
     }
@@ -99,9 +102,21 @@ final class PendingClientAppend {
         if (lastAttempt == null) {
             firstSeries = attempt.seriesId();
         }
+        if (lengthBytes > StreamedMessage.THRESHOLD_BYTES
+                && (lastAttempt == null || lastAttempt.node() != attempt.node())) {
+            withdrawMessages();
+            streamed = new StreamedAppend(command);
+            mayBeStoredElsewhere = mayBeStored;
+        }
         lastAttempt = attempt;
         mayBeStoredBefore = mayBeStored;
         mayBeStored = true;
+    }
+
+    private void withdrawMessages() {
+        if (streamed != null && streamed.withdraw()) {
+            mayBeStored = mayBeStoredElsewhere;
+        }
     }
 
     /** Returns true if the last attempt's result is final, and false if a retry is needed. */
@@ -117,16 +132,18 @@ final class PendingClientAppend {
         };
     }
 
-    /** Returns {@code reason}, or an unknown outcome if an attempt may have stored the events. */
+    /**
+     * Gives up, and returns {@code reason}, or an unknown outcome if an attempt may have stored the
+     * events.
+     */
     Failure failureOr(Failure reason) {
+        withdrawMessages();
         return mayBeStored ? new Failure.OutcomeUnknown(partitionId) : reason;
     }
 
     /** Passes the result to the client's sink without flushing. Call only once. */
     void answer(AppendResult result) {
-        if (streamed != null) {
-            streamed.withdraw();
-        }
+        withdrawMessages();
         request.sink().onCompleted(request, result);
     }
 

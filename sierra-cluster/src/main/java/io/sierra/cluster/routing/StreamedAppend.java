@@ -3,14 +3,13 @@ package io.sierra.cluster.routing;
 import io.sierra.cluster.transport.StreamedMessage;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.StoredBytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards a large append straight from the arrays of the client's request. A message that is still
- * queued or being sent is withdrawn when the client gets its reply, because the request then leaves
- * the connection budget. Thread-safe.
+ * Forwards a large append to one node, straight from the arrays of the client's request. Its
+ * messages are withdrawn when the leader changes, and when the client gets its reply, because the
+ * request then leaves the connection budget. Thread-safe.
  */
 final class StreamedAppend {
     /** The fields before the payload, the payload, the length of the metadata, and the metadata. */
@@ -18,15 +17,25 @@ final class StreamedAppend {
 
     private static final int EXPECTED_BYTES = 128;
 
-    /** Null once the append is withdrawn. */
-    @Published private volatile Command.@Nullable Write command;
+    // Guarded by this. The command is null once the append is withdrawn.
+    private Command.@Nullable Write command;
+    private boolean isForwarded;
+    private boolean mayHaveArrived;
 
     StreamedAppend(Command.Write command) {
         this.command = command;
     }
 
-    void withdraw() {
+    /** Stops all messages. Returns true if there were any, and none can have arrived whole. */
+    synchronized boolean withdraw() {
         command = null;
+        return isForwarded && !mayHaveArrived;
+    }
+
+    /** Returns the command for a message that is being sent, or null if it is withdrawn. */
+    private synchronized Command.@Nullable Write take(boolean mayEndMessage) {
+        mayHaveArrived |= mayEndMessage && command != null;
+        return command;
     }
 
     /** Returns the same bytes as {@link AppendForwardingMessage.Append#toBytes}. */
@@ -44,10 +53,14 @@ final class StreamedAppend {
         for (int index = 0; index < partCount; index++) {
             lengthBytes += part(index, head, append.command(), tail).length;
         }
+        synchronized (this) {
+            isForwarded = true;
+        }
+        int lastMetadataLength = partCount - 3; // the last part that is never empty
         return StreamedMessage.lazy(
                 Math.toIntExact(lengthBytes),
                 index -> {
-                    Command.Write current = command;
+                    Command.Write current = take(index >= lastMetadataLength);
                     return current == null
                             ? null
                             : StoredBytes.of(part(index, head, current, tail));

@@ -19,8 +19,8 @@ public final class StreamedMessage implements AutoCloseable {
     public static final int THRESHOLD_BYTES = EncodedEntry.LARGE_BYTES;
 
     private final int lengthBytes;
-    private final IntFunction<@Nullable StoredBytes> parts;
-    private final Runnable onClose;
+    private IntFunction<@Nullable StoredBytes> parts;
+    private Runnable onClose;
     private int partIndex;
     private int offsetInPart;
     @Published private volatile boolean isClosed;
@@ -91,9 +91,12 @@ public final class StreamedMessage implements AutoCloseable {
         return isClosed;
     }
 
+    /** Releases the parts, even if the sender keeps this object. */
     @Override
     public void close() {
         isClosed = true;
         onClose.run();
+        parts = _ -> null;
+        onClose = () -> {};
     }
 }

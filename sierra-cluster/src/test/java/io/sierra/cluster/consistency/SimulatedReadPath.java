@@ -1,6 +1,5 @@
 package io.sierra.cluster.consistency;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
@@ -9,6 +8,7 @@ import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.read.EventReader;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.sierra.cluster.health;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.TreeSet;

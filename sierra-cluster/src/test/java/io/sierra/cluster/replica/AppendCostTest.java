@@ -3,10 +3,10 @@ package io.sierra.cluster.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicationTimeouts;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -125,7 +125,7 @@ final class AppendCostTest {
                     (to, bytes) -> {
                         messages++;
                         nodes.get(to).onMessages(member.node(), ByteBuffer.wrap(bytes));
-return true;
+                        return true;
                     };
             ReplicaContext context =
                     new ReplicaContext(

@@ -108,9 +108,9 @@ final class ReplicaAgentTest {
             if (envelope.partitionId() == 0) {
                 sent.add(envelope.message());
                 reportedAtLastMessage = table.termReportOf(0);
-}
-}
-return true;
+            }
+        }
+        return true;
     }
 
     private int doWork() {
@@ -302,6 +302,19 @@ return true;
         now += TimeUnit.SECONDS.toNanos(12);
         assertThat(agent.stallOf(bucket, TimeUnit.SECONDS.toNanos(10)))
                 .isEqualTo("the disk has not responded for 12 s");
+    }
+
+    @Test
+    void hungDisk_queuesNoFurtherLargeAppends() {
+        List<AppendResult> results = new ArrayList<>();
+        assertThat(agent.offer(append(results))).isNull();
+        assertThat(agent.offer(append(results))).isNull();
+
+        now += TimeUnit.SECONDS.toNanos(9);
+        assertThat(agent.offer(append(results))).isEqualTo(new Failure.MailboxFull(0));
+
+        doWork();
+        assertThat(agent.offer(append(results))).isNull();
     }
 
     /** No appends arrive, so the periodic check must notice the freed space. */

@@ -2,7 +2,6 @@ package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.health.SimulatedNodeMonitor;
 import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.partition.LogCopyThrottle;
@@ -10,6 +9,7 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.sim.VirtualTimeScheduler;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.testing.ManuallySteppedReplica;

@@ -3,7 +3,6 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.SimulationEnvironment.MICRO;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
-import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.cluster.clone.CloneContext;
 import io.sierra.cluster.clone.CloneService;
 import io.sierra.cluster.config.CloneOptions;
@@ -16,6 +15,7 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.ReplicaCleaner;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerMessageSender;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.agent.AppendRequest;
@@ -112,9 +112,9 @@ final class SimulatedProcess {
             this.seenEnds = new long[world.partitioning().partitionCount()];
             PeerMessageSender ownLinks =
                     (node, message) -> {
- boolean isUp = !disk.isDown(); // a crashed process sends nothing
- return !isUp || links.send(node, message);
-};
+                        boolean isUp = !disk.isDown(); // a crashed process sends nothing
+                        return !isUp || links.send(node, message);
+                    };
             this.replicas =
                     new ReplicaManager(
                             world.partitioning(),

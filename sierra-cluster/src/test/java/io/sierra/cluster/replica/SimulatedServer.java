@@ -257,9 +257,9 @@ final class SimulatedServer {
                     SimulatedProcess running = all.get(node).process();
                     if (running != null) {
                         running.receive(index, message);
-}
-});
-return true;
+                    }
+                });
+        return true;
     }
 
     private void lookAround(long start) {

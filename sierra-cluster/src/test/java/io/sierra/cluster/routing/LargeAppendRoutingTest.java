@@ -14,6 +14,8 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the memory and the order of large appends that one node forwards to another. */
 final class LargeAppendRoutingTest implements AppendMemory {
@@ -117,6 +119,41 @@ final class LargeAppendRoutingTest implements AppendMemory {
         assertThat(client.answerTo(request)).isEqualTo(result);
     }
 
+    @ParameterizedTest(name = "was sent: {0}")
+    @ValueSource(booleans = {false, true})
+    void appendToAFrozenLeader_hasAnUnknownOutcome_onlyIfItWasSentWhole(boolean wasSent) {
+        limitBytes = 0;
+        node.frozenNode = 2;
+        node.setLeader(PARTITION, node.frozenNode);
+        AppendRequest request = offer(LARGE_BYTES);
+        if (wasSent) {
+            assertThat(node.stalled.getFirst().drain()).isNotNull();
+        }
+        node.pass(Duration.ofSeconds(2));
+
+        node.setLeader(PARTITION, leader.index);
+        assertThat(node.stalled.getLast().drain()).isNull();
+        node.deliverTo(leader);
+        leader.deliverTo(node);
+        node.pass(RouterTestNode.TIMEOUT);
+
+        assertThat(client.answerTo(request))
+                .extracting("failure")
+                .isInstanceOf(wasSent ? Failure.OutcomeUnknown.class : Failure.MemoryFull.class);
+    }
+
+    @Test
+    void appendThatTimesOutBeforeItIsSent_isNotStored() {
+        node.frozenNode = leader.index;
+        AppendRequest request = offer(LARGE_BYTES);
+
+        node.pass(RouterTestNode.TIMEOUT);
+
+        assertThat(client.answerTo(request))
+                .isEqualTo(new AppendResult.Refused(new Failure.NoLeader(PARTITION)));
+        assertThat(node.stalled.getFirst().drain()).isNull();
+    }
+
     @Test
     void laterAppend_waitsForTheLargeOne_whichItWouldOvertake() {
         var _ = offer(LARGE_BYTES);
@@ -143,7 +180,7 @@ final class LargeAppendRoutingTest implements AppendMemory {
         StreamedMessage queued = streamed.messageOf(append);
         assertThat(streamed.messageOf(append).drain()).isEqualTo(append.toBytes());
 
-        streamed.withdraw();
+        assertThat(streamed.withdraw()).as("none has arrived").isFalse();
 
         assertThat(queued.drain()).isNull();
     }

@@ -1,5 +1,7 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.transport.PeerMessageSender;
+import io.sierra.cluster.transport.StreamedMessage;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendResult.Refused;
@@ -45,6 +47,11 @@ final class RouterTestNode {
     /** Messages that this node has sent and that await delivery. */
     final Deque<Sent> sent = new ArrayDeque<>();
 
+    /** The node to which large messages stay queued in {@link #stalled}. */
+    int frozenNode = LeaderLookup.NONE;
+
+    final List<StreamedMessage> stalled = new ArrayList<>();
+
     boolean canSend = true;
     long nowNanos = Long.MAX_VALUE - 1_000_000; // starts near overflow
 
@@ -64,7 +71,7 @@ final class RouterTestNode {
                         partitionId -> leaders[partitionId],
                         this::accept,
                         (_, _) -> isGateOpen,
-                        this::send,
+                        new TestSender(),
                         new TestVisibility(),
                         TIMEOUT,
                         () -> nowNanos,
@@ -79,11 +86,21 @@ final class RouterTestNode {
         return rejection;
     }
 
-    private boolean send(int node, byte[] message) {
-        if (canSend) {
-            sent.add(new Sent(index, node, message));
+    private final class TestSender implements PeerMessageSender {
+        @Override
+        public boolean send(int node, byte[] message) {
+            if (canSend) {
+                sent.add(new Sent(index, node, message));
+            }
+            return canSend;
         }
-        return canSend;
+
+        @Override
+        public boolean stream(int node, StreamedMessage message) {
+            return node == frozenNode
+                    ? stalled.add(message)
+                    : PeerMessageSender.super.stream(node, message);
+        }
     }
 
     private final class TestVisibility implements CommitVisibility {
