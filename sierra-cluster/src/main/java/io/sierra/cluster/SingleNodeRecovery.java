@@ -127,7 +127,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
                     new Partition(
                             id,
                             jumps.skipBackward(end),
-                            jumps.countSequencesBefore(end),
+                            jumps.forCounts().countSequencesBefore(end),
                             bucket.lastLogIndex(id) - bucket.committedLogIndex(id)));
         }
         return partitions;

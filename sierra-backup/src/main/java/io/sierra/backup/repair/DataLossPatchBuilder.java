@@ -167,7 +167,7 @@ final class DataLossPatchBuilder {
         availableBytes -= lossPlan.endLosses.size() * FrameEncoder.lengthOfEmptyFrame();
         for (UnrecoverableSegmentRange.Loss loss : lossPlan.endLosses) {
             loss.take(
-                    lossPlan.lostVersions.of(loss.entries),
+                    lossPlan.lostVersions.of(lossPlan.originalRangeOf(loss.entries)),
                     FrameEncoder.lengthOfEmptyFrame() + Math.max(0, availableBytes));
             availableBytes -= loss.entries.lengthBytes() - FrameEncoder.lengthOfEmptyFrame();
             placedLosses.add(new PlacedLoss(id, frames.end(), loss, /* isUpperBound= */ true));
@@ -197,13 +197,13 @@ final class DataLossPatchBuilder {
 
     private AcceptedDataLoss describe(PlacedLoss placed, StreamNameResolver names) {
         UnrecoverableSegmentRange.Loss loss = placed.loss();
-        LostEntries lost = loss.entries;
+        LostEntries lost = lossPlan.originalRangeOf(loss.entries);
         return new AcceptedDataLoss(
                 view.describe(placed.segment().dataFile()),
                 placed.fileOffset(),
                 new Loss(lost.partitionId(), lost.firstSequence(), lost.endSequence()),
                 placed.isUpperBound(),
-                lost.versions().stream().map(v -> describe(v, names)).toList(),
+                loss.entries.versions().stream().map(v -> describe(v, names)).toList(),
                 loss.forgotten.stream().map(v -> describe(v, names)).toList(),
                 !placed.isUpperBound() && loss.areVersionsKnown());
     }

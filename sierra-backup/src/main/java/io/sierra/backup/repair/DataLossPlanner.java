@@ -243,6 +243,18 @@ final class DataLossPlanner implements LogWalk.Listener {
         }
     }
 
+    /** Returns the sequences that the events of a loss had, before any jump moved the loss. */
+    LostEntries originalRangeOf(LostEntries loss) {
+        for (LostEntries jump : jumps) {
+            if (jump.partitionId() == loss.partitionId()
+                    && jump.endSequence() == loss.firstSequence()) {
+                long end = jump.firstSequence() + loss.endSequence() - loss.firstSequence();
+                return jump.withEnd(loss.lastLogIndex(), end, loss.digest());
+            }
+        }
+        return loss;
+    }
+
     private boolean isLostEndOfLog(UnrecoverableSegmentRange hole) {
         return !hole.range.hasEnd() && hole.segment == segments.getLast();
     }

@@ -58,7 +58,10 @@ final class RestoreCoordinator {
 
     private boolean hasEnoughVoters(int partitionId) {
         ReplicaStateView view = known.replicaStateOf(partitionId);
-        int needed = file.state().hasWaivedFirstCopy() ? 2 : table.minimumVoters();
+        int needed =
+                file.state().hasWaivedFirstCopy()
+                        ? Math.min(2, membership.targetSize().replicationFactor())
+                        : table.minimumVoters();
         return view.voters().size() >= needed && view.committedIndex() >= view.configurationIndex();
     }
 

@@ -167,6 +167,15 @@ final class RestoredClusterTest {
     }
 
     @Test
+    void oneCopy_withASingleReplica_waitsForNoSecondCopy() throws IOException {
+        SimulatedMachine restored = restore(1);
+
+        restored.node().restoreState().update(RestoreState::withFirstCopyWaived);
+
+        site.passUntil(() -> !stateOf(restored).isCopyingRestore());
+    }
+
+    @Test
     void changeOnOneNode_reachesANodeThatWasDown_andOutlivesTheFirstNode() throws IOException {
         SimulatedMachine restored = restore(3);
         SimulatedMachine late = machines.get(2);

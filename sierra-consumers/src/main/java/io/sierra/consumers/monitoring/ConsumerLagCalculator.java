@@ -104,7 +104,7 @@ public final class ConsumerLagCalculator {
             return;
         }
         try {
-            jumps.put(id, reader.sequenceJumps(id));
+            jumps.put(id, reader.sequenceJumps(id).forCounts());
         } catch (IOException _) {
             jumps.put(id, SequenceJumps.NONE); // an upper bound is more useful than an error
         }

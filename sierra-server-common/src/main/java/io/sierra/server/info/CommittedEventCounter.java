@@ -43,7 +43,7 @@ public final class CommittedEventCounter {
             if (end == UNKNOWN || jumps == null) {
                 isComplete = false;
             } else {
-                sum += jumps.countSequencesBefore(end);
+                sum += jumps.forCounts().countSequencesBefore(end);
             }
         }
         return isComplete ? OptionalLong.of(sum) : OptionalLong.empty();

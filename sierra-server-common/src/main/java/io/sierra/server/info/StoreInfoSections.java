@@ -189,7 +189,7 @@ record StoreInfoSections(ServerFacts facts, Node node, StreamCountCache streams)
     private long sequenceCount(int partition) {
         long watermark = node.reader().watermark(partition);
         SequenceJumps jumps = node.reader().cachedJumps(partition);
-        return jumps == null ? 0 : jumps.countSequencesBefore(watermark);
+        return jumps == null ? 0 : jumps.forCounts().countSequencesBefore(watermark);
     }
 
     private String stateOf(int partition) {

@@ -85,7 +85,7 @@ final class StreamCountCache {
         try {
             long sequences = 0;
             for (int id = 0; id < ends.length; id++) {
-                sequences += reader.sequenceJumps(id).countSequencesBefore(ends[id]);
+                sequences += reader.sequenceJumps(id).forCounts().countSequencesBefore(ends[id]);
             }
             EventCounts counts =
                     new VisibleStreamCounter(NO_PREFIX, reader, ends).count(EventGrouping.NONE);

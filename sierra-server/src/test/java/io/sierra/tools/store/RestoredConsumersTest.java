@@ -461,10 +461,14 @@ final class RestoredConsumersTest {
         var _ = CommandLineResult.of(home, "restore", "damaged", "--dir", "new");
         serve("new", (client, _) -> call(client, "PING"));
 
-        run(
-                "repair --dir new --yes "
-                        + (damage.equals("backup") ? "--from intact" : "--accept-loss"));
+        String report =
+                run(
+                        "repair --dir new --yes "
+                                + (damage.equals("backup") ? "--from intact" : "--accept-loss"));
 
+        if (!damage.equals("backup")) {
+            assertThat(report).containsPattern("accepted as lost: .*partition 0, sequences? 2 ");
+        }
         serve(
                 "new",
                 (client, _) -> {
@@ -501,6 +505,21 @@ final class RestoredConsumersTest {
                     .as(line)
                     .doesNotContainPattern("\\d{13} events|\"event_count\":\\d{13}");
         }
+        serve(
+                "new",
+                (client, _) -> {
+                    call(client, "EGROUP", "late", "MAXDELIVERIES", 5);
+                    call(client, "EGROUP", "late", "FROM", "START");
+                    assertThat(
+                                    call(client, "ESUBS", "GROUPS")
+                                            .elements()
+                                            .getFirst()
+                                            .get("lag")
+                                            .number())
+                            .isBetween(1L, SequenceJump.MIN_LENGTH - 1);
+                    assertThat(call(client, "INFO", "persistence", "partitions").text())
+                            .doesNotContainPattern("events[:=]\\d{13}");
+                });
     }
 
     /** Backs up three events, and lets consumers read two more in partition 0. */

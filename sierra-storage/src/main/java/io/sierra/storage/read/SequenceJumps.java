@@ -4,7 +4,9 @@ import io.sierra.storage.segment.LostEventRange;
 import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,12 +14,18 @@ import org.jspecify.annotations.Nullable;
  * sequence to read, or an exclusive end.
  *
  * @param all in ascending order
+ * @param longLosses the accepted losses that may include a jump
  */
-public record SequenceJumps(List<SequenceJump> all) {
+public record SequenceJumps(List<SequenceJump> all, List<SequenceJump> longLosses) {
     public static final SequenceJumps NONE = new SequenceJumps(List.of());
 
     public SequenceJumps {
         all = List.copyOf(all);
+        longLosses = List.copyOf(longLosses);
+    }
+
+    public SequenceJumps(List<SequenceJump> all) {
+        this(all, List.of());
     }
 
     /** Looks up the LOST frame at a sequence; see {@link EventReader#lostRange}. */
@@ -31,16 +39,32 @@ public record SequenceJumps(List<SequenceJump> all) {
      */
     static SequenceJumps find(long watermark, Probe probe) throws IOException {
         List<SequenceJump> found = new ArrayList<>();
+        List<SequenceJump> longLosses = new ArrayList<>();
         long sequence = SequenceJump.MIN_LENGTH - 1;
         while (sequence < watermark) {
             LostEventRange range = probe.lostRangeAt(sequence);
-            if (range != null && range.isSequenceJump()) {
-                found.add(new SequenceJump(range.firstSequence(), range.endSequence()));
+            if (range != null && SequenceJump.fitsIn(range.endSequence() - range.firstSequence())) {
+                (range.isSequenceJump() ? found : longLosses)
+                        .add(new SequenceJump(range.firstSequence(), range.endSequence()));
             }
             sequence = range == null ? sequence : range.endSequence() - 1;
             sequence += SequenceJump.MIN_LENGTH;
         }
-        return new SequenceJumps(found);
+        return new SequenceJumps(found, longLosses);
+    }
+
+    /**
+     * Returns the ranges that a reported count or lag omits. A read must not use them, because it
+     * would pass a loss without reporting it.
+     */
+    public SequenceJumps forCounts() {
+        if (longLosses.isEmpty()) {
+            return this;
+        }
+        return new SequenceJumps(
+                Stream.concat(all.stream(), longLosses.stream())
+                        .sorted(Comparator.comparingLong(SequenceJump::firstSequence))
+                        .toList());
     }
 
     public boolean isEmpty() {

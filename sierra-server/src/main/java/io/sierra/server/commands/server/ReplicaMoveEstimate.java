@@ -42,7 +42,7 @@ record ReplicaMoveEstimate(int replicas, long bytes) {
 
     private static long sizeOf(int partitionId, EventReader reader) throws IOException {
         long watermark = reader.watermark(partitionId);
-        SequenceJumps jumps = reader.sequenceJumps(partitionId);
+        SequenceJumps jumps = reader.sequenceJumps(partitionId).forCounts();
         long events = jumps.countSequencesBefore(watermark);
         long stride = Math.max(EVENTS_PER_SAMPLE, Math.ceilDiv(events, SAMPLES));
         long total = 0;
