@@ -42,10 +42,10 @@ final class SecondRestoreAdvice {
                 state.hasWaivedFirstCopy()
                         ? "Because of ERESTORE ONECOPY, the lost disk may have had the only copy of"
                                 + " later appends, which are lost unless the backup has them."
-                        : "Every acknowledged append has two copies, so this loses nothing unless"
+                        : "Every acknowledged append has two copies, so this loses no event unless"
                                 + " several disks are lost.";
         return Optional.of(
-                "no surviving node has all restored events of %d of the %d partitions, so nothing was changed. %s%s %s"
+                "no surviving node has all restored events of %d of the %d partitions, so nothing was changed. %s%s %s If the backup is lost too, run `sierradb cluster recover` on the most complete survivor."
                         .formatted(
                                 incomplete,
                                 partitions.size(),
@@ -86,7 +86,7 @@ final class SecondRestoreAdvice {
                                 "partitions %s of node %d"
                                         .formatted(node.getValue(), node.getKey()))
                         .collect(Collectors.joining(" and "));
-        return " The backup may lack the appends since the restore, so export %s with `sierradb dump --dir OLD --partition N --from %d --for-import`, and import the files before you start the applications."
+        return " The backup may lack the appends since the restore, so export %s with `sierradb dump --dir OLD --partition N --from %d --for-import`, and import the files before you start the applications. The files have no deadlines, erasures or trims, so repeat those commands."
                 .formatted(holders, from);
     }
 

@@ -40,11 +40,12 @@ final class SecondRestoreAdviceTest {
     }
 
     @Test
-    void incompletePartition_needsARestore_whichLosesNothing() {
+    void incompletePartition_needsARestore_whichLosesNoEvent() {
         assertThat(SecondRestoreAdvice.of(RESTORED, List.of(COPIED, HALF_COPIED)))
                 .get()
                 .asString()
-                .contains("1 of the 2 partitions", "restore the backup again", "loses nothing")
+                .contains("1 of the 2 partitions", "restore the backup again", "loses no event")
+                .contains("If the backup is lost too")
                 .doesNotContain("dump");
     }
 
@@ -53,7 +54,7 @@ final class SecondRestoreAdviceTest {
         assertThat(SecondRestoreAdvice.of(RESTORED, List.of(HALF_COPIED, APPENDED, COPIED)))
                 .get()
                 .asString()
-                .contains("partitions [1] of node 2", "--from " + JUMP_END);
+                .contains("partitions [1] of node 2", "--from " + JUMP_END, "no deadlines");
     }
 
     @Test
@@ -62,7 +63,7 @@ final class SecondRestoreAdviceTest {
                 .get()
                 .asString()
                 .contains("restore the backup again", "lost unless the backup has them")
-                .doesNotContain("loses nothing");
+                .doesNotContain("loses no event");
     }
 
     @Test

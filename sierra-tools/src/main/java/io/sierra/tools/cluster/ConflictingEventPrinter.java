@@ -20,7 +20,6 @@ final class ConflictingEventPrinter {
                         + " older state, or only some nodes accepted a loss:%n");
         for (ClusterStatus status : statuses) {
             for (Conflict conflict : status.conflicts()) {
-
                 out.printf(
                         "  node %d, partition %d: %s%n",
                         status.nodeIndex(), conflict.partition(), describe(conflict));

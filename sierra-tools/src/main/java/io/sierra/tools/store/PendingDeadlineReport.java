@@ -32,7 +32,7 @@ final class PendingDeadlineReport {
 
     private static final String STILL_HELD =
             """
-            The deadlines that an earlier restore has held stay held, and all others fire.
+            Deadlines that were held after an earlier restore stay held. All others fire.
             Repeat the lost appends, and then release the deadlines with ERESTORE DEADLINES.\
             """;
 
