@@ -139,6 +139,12 @@ func TestPasswordThatAllAddressesRejectIsFinal(t *testing.T) {
 	}
 }
 
+func TestStartWaitsForItsNodeAlthoughAnotherAddressRejectsTheLogin(t *testing.T) {
+	foreign, own := listen(t, nil, wrongPassword), listen(t, nil, silence)
+	own.replace(serverOf(""), serverOf("a"), serverOf("a"), serverOf("a"))
+	connectTo(t, Options{}, foreign, own)
+}
+
 func TestLoginInOnConnectPrecedesTheCheck(t *testing.T) {
 	server := listen(t, nil, silence)
 	needsLogin := func(server answer) answer {

@@ -112,16 +112,25 @@ func (s *Store) chooseStore() error {
 	}
 	votes := votesOf(answers)
 	if len(votes) == 0 {
-		if final := slices.IndexFunc(answers, func(a helloAnswer) bool { return !isRetryable(a.err) }); final >= 0 {
-			return answers[final].err
-		}
-		return &connectionError{cause: errors.Join(mapSlice(answers, func(a helloAnswer) error { return causeOf(a.err) })...)}
+		return failureOf(answers)
 	}
 	store, err := chooseFirstStore(votes)
 	if err == nil {
 		s.cluster.moveTo(store, answers)
 	}
 	return err
+}
+
+// failureOf explains why no address has a store. A node that is about to join is worth a retry. Otherwise, an error such
+// as a wrong password ends the call.
+func failureOf(answers []helloAnswer) error {
+	isJoining := func(a helloAnswer) bool { return a.greeting.isNotReady }
+	final := slices.IndexFunc(answers, func(a helloAnswer) bool { return !isRetryable(a.err) })
+	if final >= 0 && !slices.ContainsFunc(answers, isJoining) {
+		return answers[final].err
+	}
+	causes := mapSlice(answers, func(a helloAnswer) error { return causeOf(a.err) })
+	return &connectionError{cause: errors.Join(causes...)}
 }
 
 func causeOf(err error) error {
