@@ -24,6 +24,7 @@ PASSWORD = "s3cret"
 def frequent_refreshes(monkeypatch):
     monkeypatch.setattr("sierradb._routing.schedule._MIN_INTERVAL_SECONDS", 0.01)
     monkeypatch.setattr("sierradb._routing.schedule._MAX_INTERVAL_SECONDS", 0.05)
+    monkeypatch.setattr("sierradb._routing.router._PAUSE_SECONDS", 600)
 
 
 @pytest.fixture

@@ -71,6 +71,51 @@ def test_recovered_partition_does_not_wait_for_the_other_stalled_ones():
     asyncio.run(main())
 
 
+def test_slow_cluster_gets_a_limited_number_of_further_requests():
+    async def main():
+        requests = Requests(100)
+        await requests.start(*map(chr, range(1024)))
+        for _ in range(12):
+            requests.now += 1
+            await requests.start("a")
+        assert len(requests.running) == 600
+
+    asyncio.run(main())
+
+
+def test_waiting_request_finds_each_stall_at_once():
+    now = 0
+
+    class Timer(AsyncSignal):
+        async def wait(self, timeout):
+            nonlocal now
+            if not await super().wait(0):
+                now += timeout + 0.001
+            return await super().wait(0)
+
+    async def main():
+        slots = Slots(1, frozenset, Timer, lambda: now)
+        for name in "abcdefghij":
+            slots._waiting.append(Ticket([name]))
+        assert await slots.take(Ticket(["healthy"]), Deadline(60))
+        assert now < 2.1
+
+    asyncio.run(main())
+
+
+def test_request_does_not_wait_for_the_handshakes_of_an_earlier_burst():
+    async def main():
+        handshakes = AsyncStore.connect("redis://unused")._pool.router.current.handshakes
+        *_, latest = tasks = [asyncio.create_task(handshakes.take(AsyncSignal, 60)) for _ in range(100)]
+        await asyncio.sleep(0)
+        waiting = [task for task in tasks if not task.done()]
+        handshakes.give_back()
+        done, _ = await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
+        assert done == {latest}
+
+    asyncio.run(main())
+
+
 def test_slow_single_server_gets_no_further_requests():
     async def main():
         requests = Requests(1, is_cluster=False)
@@ -116,5 +161,5 @@ def test_healthy_partition_is_served_while_200_appends_wait_at_its_node(kind, di
         cluster.leaders = [0, 0, 0]
         node = cluster.nodes[0]
         node.defaults["EAPPEND"] = append
-        store = kind.connect(node.url, discovery=discovery, max_connections=10)
+        store = kind.connect(node.url, discovery=discovery, max_connections=10, socket_timeout=15)
         run_blocking(store) if kind is Store else asyncio.run(run_async(store))

@@ -1,6 +1,7 @@
 """A client stays with its store, against fake servers."""
 
 import asyncio
+import time
 from contextlib import ExitStack, closing, suppress
 
 import pytest
@@ -9,7 +10,9 @@ from bookings import until
 from fake_cluster import FakeCluster
 from fake_server import DISCONNECT, SILENCE, Error, FakeServer
 from sierradb import AsyncStore, RetryTimeoutError, SierraError, Store
-from test_routing import EVENT, STREAMS, await_routes, keep_reading, pool_of, reaches
+from sierradb._concurrency.deadline import STOP_POLL_SECONDS
+from sierradb._routing.election import Election
+from test_routing import EVENT, STREAMS, await_routes, keep_reading, pool_of, reaches, stop_refreshes
 
 WRONG_PASSWORD = Error("WRONGPASS invalid username-password pair or user is disabled.")
 
@@ -19,6 +22,7 @@ def frequent_checks(monkeypatch):
     monkeypatch.setattr("sierradb._routing.schedule._MIN_INTERVAL_SECONDS", 0.01)
     monkeypatch.setattr("sierradb._routing.discovery._WATCH_SECONDS", 0.02)
     monkeypatch.setattr("sierradb._routing.pool._TRUSTED_IDLE_SECONDS", 0)
+    monkeypatch.setattr("sierradb._routing.election._PATIENCE_SECONDS", 600)
 
 
 @pytest.fixture
@@ -104,10 +108,23 @@ def test_tie_fails_until_it_is_resolved(connect, serve):
 
 
 def test_silent_address_fails_no_start_with_a_short_timeout(connect, serve, monkeypatch):
-    monkeypatch.setattr("sierradb._routing.election._PATIENCE_SECONDS", 1.2)
+    now = 0
+    count_votes = Election._count
+
+    def count_votes_later(election):
+        nonlocal now
+        if election._outcomes and not election.has_ended:
+            now += STOP_POLL_SECONDS
+        count_votes(election)
+
+    monkeypatch.setattr(Election, "_count", count_votes_later)
+    monkeypatch.setattr("sierradb._concurrency.deadline.monotonic", lambda: now)
+    monkeypatch.setattr("sierradb._routing.election.monotonic", lambda: now)
+    monkeypatch.setattr("sierradb._routing.election._PATIENCE_SECONDS", 8 * STOP_POLL_SECONDS)
+    monkeypatch.setattr("sierradb._routing.discovery._STOP_SECONDS", 0)
     servers = serve("a", "a")
     servers[0].defaults["HELLO"] = SILENCE
-    connect(*urls(servers), timeout=1).append("cart", EVENT)
+    connect(*urls(servers), timeout=4 * STOP_POLL_SECONDS).append("cart", EVENT)
     assert appends(servers) == [0, 1]
 
 
@@ -151,6 +168,11 @@ def test_wrong_password_is_final_unless_another_address_works(connect, serve):
     for each in (store, connect(*urls(servers))):
         with pytest.raises(SierraError, match=r"^WRONGPASS"):
             each.read("cart")
+
+
+def test_proxy_without_hello_counts_as_a_server_without_an_id(connect, server):
+    server.defaults["HELLO"] = Error("ERR unknown command 'HELLO'")
+    connect(server.url, protocol=2).append("cart", EVENT)
 
 
 def test_replaced_server_gets_no_request_and_the_client_returns(connect, serve):
@@ -220,6 +242,17 @@ def test_successor_at_all_listed_addresses_is_followed_between_refreshes(connect
         store.append(stream, EVENT)
     assert appends(nodes) == [3, 0, 0]
     keep_reading(store, lambda: not any(node.idle for node in old_nodes))
+
+
+def test_first_append_after_a_pause_finds_the_successor(connect, nodes, monkeypatch):
+    store = await_routes(connect(nodes[0].url), nodes)
+    monkeypatch.setattr("sierradb._routing.discovery.Discovery._watch_listed", lambda discovery: None)
+    stop_refreshes(store, monkeypatch)
+    replace(nodes[0], "a1", "a")
+    pool_of(store).router.listed[0].connections.clear()  # as a running event loop would notice
+    monkeypatch.setattr("sierradb._routing.router.monotonic", lambda: time.monotonic() + 60)
+    store.append(STREAMS[1], EVENT)
+    assert appends(nodes) == [1, 0, 0]
 
 
 def test_successor_at_one_address_is_followed_once_the_own_store_is_gone(connect, serve):

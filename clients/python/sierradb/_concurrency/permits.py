@@ -7,12 +7,13 @@ from .signal import Signal, SignalFactory
 
 
 class Permits:
-    """A first-in, first-out semaphore. A canceled waiter loses no permit."""
+    """A semaphore, by default first in, first out. A canceled waiter loses no permit."""
 
-    def __init__(self, count: int) -> None:
+    def __init__(self, count: int, *, newest_first: bool = False) -> None:
         self._free = count
         self._lock = threading.Lock()
         self._waiters: deque[Signal] = deque()
+        self._next_waiter = self._waiters.pop if newest_first else self._waiters.popleft
 
     async def take(self, new_signal: SignalFactory, timeout: float) -> bool:
         """Returns False after the timeout."""
@@ -32,7 +33,7 @@ class Permits:
     def give_back(self) -> None:
         with self._lock:
             if self._waiters:
-                self._waiters.popleft().set()
+                self._next_waiter().set()
             else:
                 self._free += 1
 

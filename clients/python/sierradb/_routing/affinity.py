@@ -99,8 +99,9 @@ class Affinity:
     def _use(self, lineage: Lineage) -> None:
         self.lineage = lineage
         for node in self._router.nodes:
-            connections = node.connections.copy().items()
-            node.connections = {each: store for each, store in connections if store.is_same(lineage.own)}
+            for connection, store in node.connections.copy().items():
+                if not store.is_same(lineage.own):
+                    node.connections.pop(connection, None)  # in place, because other threads close connections
         for node in self._router.listed:
             node.has_led_to_own = False
             self._classify(node, self.lineage)

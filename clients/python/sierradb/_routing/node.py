@@ -41,7 +41,8 @@ class Node:
     def forget_connections(self) -> None:
         self.connections: dict[Connection, StoreIdentity] = {}  # those that requests may use, idle or not
         self.idle: list[Connection] = []
-        self.handshakes = Permits(_CONCURRENT_HANDSHAKES)
+        # Otherwise, a request would wait until an earlier burst for a partition without a leader has connected.
+        self.handshakes = Permits(_CONCURRENT_HANDSHAKES, newest_first=True)
 
     def take_idle(self) -> Connection | None:
         try:

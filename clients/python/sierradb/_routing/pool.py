@@ -114,7 +114,7 @@ class Pool(ABC):
 
     async def admit(self, node: Node, connection: Connection, hello: Reply, asked_at: float) -> None:
         """Raises UnusableNodeError unless the reply to HELLO is from the client's store."""
-        if isinstance(hello, redis.ResponseError):
+        if isinstance(hello, redis.ResponseError) and "unknown command" not in str(hello):  # a proxy may lack HELLO
             raise hello
         nodes, lineage = self.router.nodes, self.affinity.lineage
         try:

@@ -12,6 +12,7 @@ from .schedule import RefreshSchedule
 from .topology import Advertisement, Topology
 
 SUSPICIOUS_SILENCE_SECONDS = 1  # after this time, a refresh checks whether the node has failed
+_PAUSE_SECONDS = 5  # after this time without an answer, a discovered node may belong to a replaced store
 
 
 class Router:
@@ -31,6 +32,7 @@ class Router:
         self.template = next((endpoint for endpoint in endpoints if endpoint.uses_tls), endpoints[0])
         self.discovers = discovers and self.template.is_relocatable
         self.can_route = self.discovers or len(endpoints) > 1
+        self._answered_at = monotonic()
         self._leaders: dict[int, int] = {}
         self._unavailable: frozenset[int] = frozenset()
 
@@ -45,7 +47,8 @@ class Router:
         (leader,) = leaders
         for node in self.nodes:  # listed addresses come first
             if node.index == leader and self.is_route(node):
-                return None if node is self.current else node
+                may_be_outdated = not node.is_listed and monotonic() - self._answered_at > _PAUSE_SECONDS
+                return None if node is self.current or may_be_outdated else node
         return None
 
     def partitions_of(self, streams: Sequence[str]) -> frozenset[int] | None:
@@ -103,7 +106,7 @@ class Router:
 
     def on_answer(self, node: Node) -> None:
         node.silent_since = None
-        node.served_at = monotonic()
+        node.served_at = self._answered_at = monotonic()
         if node is self.current and node.membership is not self.home:
             self._set_home(node.membership)
 

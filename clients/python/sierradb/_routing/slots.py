@@ -9,9 +9,8 @@ from .._concurrency.deadline import Deadline
 from .._concurrency.signal import Signal, SignalFactory
 
 _STALL_SECONDS = 0.2
-_MAX_RECHECK_SECONDS = 2
-_MAX_PROBING = 200  # the stalled requests up to which each stalled partition may have one
-_MAX_EXTRA = 1000  # the requests beyond the limit
+_EXTRA_SLOTS = 500  # for the stalled partitions; few enough for a limit of 1,024 open files
+_WAITERS_PER_INTERVAL = 250  # a longer queue checks for stalls less often
 
 type Partitions = frozenset[int]
 
@@ -32,7 +31,7 @@ class Slots:
 
     A node holds the requests for such a partition for seconds. So a partition is *stalled* from a slow request until a
     quick one, and the stalled partitions share a second set of slots. Each of them may also have one request beyond
-    those, which notices its recovery.
+    those, which notices its recovery, until they hold all extra slots.
     """
 
     def __init__(
@@ -44,6 +43,7 @@ class Slots:
     ) -> None:
         """`partitions_of` returns None unless the store is known to be a cluster."""
         self._count = count
+        self._extra = max(count, _EXTRA_SLOTS)
         self._partitions_of = partitions_of
         self._new_signal = new_signal
         self._clock = clock
@@ -65,9 +65,10 @@ class Slots:
         while not await granted.wait(min(seconds, deadline.remaining())):
             if not deadline.remaining():
                 return False
-            seconds = min(2 * seconds, _MAX_RECHECK_SECONDS)
             with self._lock:
                 self._dispatch()  # the running requests may have stalled by now
+                waiters = len(self._waiting) + sum(map(len, self._stalled.values()))
+            seconds = _STALL_SECONDS * (1 + waiters // _WAITERS_PER_INTERVAL)
         return True
 
     def give_back(self, ticket: Ticket) -> None:
@@ -91,13 +92,13 @@ class Slots:
         while waiting:
             if stalled and (queue := stalled.get(self._locate(waiting[0]))) is not None:
                 queue.append(waiting.popleft())
-            elif len(running) - min(len(held), _MAX_EXTRA) < self._count:
+            elif len(running) - min(len(held), self._extra) < self._count:
                 self._grant(waiting.popleft())
             else:
                 break
         busy = set(held)
         for partitions, queue in stalled.items():
-            while queue and len(held) < (self._count if partitions in busy else max(self._count, _MAX_PROBING)):
+            while queue and len(held) < (self._count if partitions in busy else self._extra):
                 self._grant(queue.popleft())
                 held.append(partitions)
                 busy.add(partitions)
