@@ -65,12 +65,13 @@ final class StreamGroupManagerTest {
     }
 
     @AfterEach
-    void close() {
+    void close() throws InterruptedException {
         node.readGate.open();
         groups.close();
         subscriptions.close();
         node.close();
-        assertThat(budget.usedBytes()).as("all memory is released").isZero();
+        // On a busy machine, thousands of streams outlast the shutdown's timeout.
+        TestCluster.await("all memory is released", () -> budget.usedBytes() == 0);
     }
 
     private CompletableFuture<String> submit(StreamId stream, @Nullable GroupRequest request) {
