@@ -24,7 +24,7 @@ var systemRecords = map[string][]string{
 	"$users":        {"UserSet", "UserDeleted", "LoginRequired", "LoginWaived"},
 	"$retention":    {"RuleSet", "RuleRemoved", "RetentionEnabled", "GoneCounted"},
 	"$group-":       {"GroupChanged", "GroupDeleted"},
-	"$processor-":   {"ProcessorChanged"},
+	"$processor-":   {"ProcessorChanged", "ConnectorStarted", "ConnectorReset"},
 	"$pending-":     {"Requests", "Snapshot"},
 	deadlinePrefix:  {"DeadlineSet", "DeadlineCancelled"},
 }

@@ -16,8 +16,8 @@ import org.apache.kafka.connect.errors.ConnectException;
  * also have that time, but Kafka Connect can store an offset only together with a record.
  */
 final class StoredStart {
-    private static final String STARTED = "ConnectorStarted";
-    private static final String RESET = "ConnectorReset";
+    private static final String STARTED = SystemStreamKind.Names.CONNECTOR_STARTED;
+    private static final String RESET = SystemStreamKind.Names.CONNECTOR_RESET;
 
     private final SierraClient client;
     private final String stream;

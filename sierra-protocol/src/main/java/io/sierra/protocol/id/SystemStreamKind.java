@@ -35,7 +35,10 @@ public enum SystemStreamKind {
             List.of("GroupChanged", "GroupDeleted"),
             Reader.FEED,
             Reader.GROUP),
-    PROCESSOR("$processor-", List.of(Names.PROCESSOR_CHANGED), Reader.FEED),
+    PROCESSOR(
+            "$processor-",
+            List.of(Names.PROCESSOR_CHANGED, Names.CONNECTOR_STARTED, Names.CONNECTOR_RESET),
+            Reader.FEED),
     PENDING(SystemStreamKind.PENDING_PREFIX, List.of("Requests", "Snapshot"), Reader.values()),
     DEADLINE(
             SystemStreamKind.DEADLINE_PREFIX,
@@ -61,6 +64,8 @@ public enum SystemStreamKind {
         public static final String RETENTION_ENABLED = "RetentionEnabled";
         public static final String GONE_COUNTED = "GoneCounted";
         public static final String PROCESSOR_CHANGED = "ProcessorChanged";
+        public static final String CONNECTOR_STARTED = "ConnectorStarted";
+        public static final String CONNECTOR_RESET = "ConnectorReset";
 
         private Names() {}
     }

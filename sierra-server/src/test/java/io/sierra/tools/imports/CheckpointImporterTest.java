@@ -150,6 +150,19 @@ final class CheckpointImporterTest {
     }
 
     @Test
+    void startOfAKafkaConnector_isNeitherACheckpointNorAnUnprocessedEvent() throws IOException {
+        String connector = "$processor-kafka-connect-orders";
+        append(PROCESSOR, "ProcessorChanged", "position.9=0");
+        append(connector, "ConnectorStarted", "1");
+        exportAndResetServer();
+
+        CommandLineResult run = run("import");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(states(connector)).containsExactly("1");
+    }
+
+    @Test
     void processorWhoseFilterExcludesRemainingEvents_countsAsCaughtUp() throws IOException {
         append(PROCESSOR, "ProcessorChanged", "position.9=0\nselections=r\\n* Paid\\:1");
         append(ORDER, "Placed", "");

@@ -44,7 +44,9 @@ public final class CheckpointStreamNaming {
     }
 
     public static boolean isCheckpoint(String stream, String eventName) {
-        return isCheckpointStream(stream) && SystemStreamKind.ofRecord(stream, eventName) != null;
+        return isProcessorStream(stream)
+                ? eventName.equals(SystemStreamKind.Names.PROCESSOR_CHANGED)
+                : SystemStreamKind.ofRecord(stream, eventName) == SystemStreamKind.GROUP;
     }
 
     /**
