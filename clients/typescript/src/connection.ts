@@ -38,6 +38,7 @@ export interface Gate {
 interface Request {
   readonly caller?: Caller;
   readonly commands: readonly Command[];
+  readonly sentAt: number;
 }
 
 interface Purpose {
@@ -72,6 +73,8 @@ export class Connection implements Link {
   private readonly pending = new Map<(error: SierraError) => void, Request>();
   private silentSince = 0;
   private answeredAt = -Infinity;
+  /** The time of the fastest reply. */
+  private roundTripMs = Infinity;
   private state: "opening" | "ready" | "draining" | "closed" = "opening";
 
   /** Calls `onLost` if the node fails, closes the connection or does not reply in time. */
@@ -130,7 +133,8 @@ export class Connection implements Link {
     const oldest = this.pending.values().next().value;
     if (!oldest || this.state === "opening") return 0;
     const bytes = oldest.commands.flat().reduce((sum, word) => sum + word.length, 0);
-    return Math.max(0, performance.now() - this.silentSince - bytes / MIN_BYTES_PER_MS);
+    const transferMs = this.roundTripMs + bytes / MIN_BYTES_PER_MS;
+    return Math.max(0, performance.now() - this.silentSince - transferMs);
   }
 
   hasAnsweredWithin(ms: number): boolean {
@@ -288,7 +292,7 @@ export class Connection implements Link {
     return new Promise((resolve, reject) => {
       if (this.pending.size === 0) this.restartTimeout();
       if (caller !== BACKGROUND) this.silence.ref();
-      this.pending.set(reject, { caller, commands });
+      this.pending.set(reject, { caller, commands, sentAt: performance.now() });
       request.then(
         (reply) => {
           resolve(reply);
@@ -309,8 +313,10 @@ export class Connection implements Link {
   }
 
   private onAnswered(request: (error: SierraError) => void): void {
+    const sentAt = this.pending.get(request)?.sentAt ?? -Infinity;
     this.pending.delete(request);
     this.answeredAt = performance.now();
+    this.roundTripMs = Math.min(this.roundTripMs, this.answeredAt - sentAt);
     if (this.isReady) this.endpoint.silentMs = 0;
     if (this.pending.size > 0) this.restartTimeout();
     else if (this.state === "draining") this.close();

@@ -127,23 +127,31 @@ test("a process lives while its call with a signal looks for another node", asyn
   await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], { cwd });
 });
 
-test("a busy process does not repeat its appends", async (t) => {
-  const { cluster, node } = await startCluster(t);
-  t.mock.timers.enable({ apis: ["setInterval"] });
-  const advance = stopClock(t);
-  const store = await cluster.connect(t, { discovery: false });
-  const sockets = [...node.sockets];
-  for (const socket of sockets) socket.cork();
-  const appends = appendTo(store, HEALTHY);
-  await until(() => node.received("EAPPEND").length === HEALTHY.length);
+for (const [name, roundTripMs, pausesMs] of [
+  ["a busy process", 0, [1000]],
+  ["a distant client", 1000, Array(1000 / CHECK_INTERVAL_MS).fill(CHECK_INTERVAL_MS)],
+]) {
+  test(`${name} does not repeat its appends`, async (t) => {
+    const { cluster, node } = await startCluster(t);
+    t.mock.timers.enable({ apis: ["setInterval"] });
+    const advance = stopClock(t);
+    node.script.CLIENT = node.script.INFO = () => void advance(roundTripMs); // in the handshake
+    const store = await cluster.connect(t, { ...PATIENT, discovery: false });
+    const sockets = [...node.sockets];
+    for (const socket of sockets) socket.cork();
+    const appends = appendTo(store, HEALTHY);
+    await until(() => node.received("EAPPEND").length === HEALTHY.length);
 
-  advance(1000);
-  t.mock.timers.tick(CHECK_INTERVAL_MS);
-  await nextTurn();
-  for (const socket of sockets) socket.uncork();
-  await appends;
-  assert.equal(node.received("EAPPEND").length, HEALTHY.length);
-});
+    for (const ms of pausesMs) {
+      advance(ms);
+      t.mock.timers.tick(CHECK_INTERVAL_MS);
+      await nextTurn();
+    }
+    for (const socket of sockets) socket.uncork();
+    await appends;
+    assert.equal(node.received("EAPPEND").length, HEALTHY.length);
+  });
+}
 
 test("a node that is always slow stalls only until the limit has adapted", (t) => {
   const advance = stopClock(t);

@@ -8,7 +8,7 @@ const MEMORY_MS = 15_000;
 
 /**
  * Decides when a shared connection has been silent for too long. A node's limit doubles with each
- * connection that is given up, so that a slow disk or network does not close them in a loop.
+ * connection that is given up, so that a slow disk does not close them in a loop.
  */
 export class StallDetector {
   private silences = new Map<Connection, number>();
