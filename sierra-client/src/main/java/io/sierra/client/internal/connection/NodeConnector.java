@@ -116,7 +116,7 @@ public record NodeConnector(
     public OpenedConnection open(NodeAddress node, int timeoutMillis) throws IOException {
         try {
             long start = System.nanoTime();
-            OpenedConnection opened = openAny(node, timeoutMillis);
+            OpenedConnection opened = openAny(node, addressesOf(node.host()), timeoutMillis);
             unreachable.onOpened(node, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
             return opened;
         } catch (IOException e) {
@@ -145,8 +145,9 @@ public record NodeConnector(
     }
 
     /** Tries each IP address of the node's host, starting with the address that last worked. */
-    private OpenedConnection openAny(NodeAddress node, int timeoutMillis) throws IOException {
-        List<InetAddress> addresses = new ArrayList<>(addressesOf(node.host()));
+    OpenedConnection openAny(NodeAddress node, List<InetAddress> resolved, int timeoutMillis)
+            throws IOException {
+        List<InetAddress> addresses = new ArrayList<>(resolved);
         InetAddress last = lastUsed.get(node.host());
         if (last != null && addresses.remove(last)) {
             addresses.add(0, last);
@@ -160,8 +161,11 @@ public record NodeConnector(
             } catch (StoreGuard.TieException e) {
                 throw e;
             } catch (IOException e) {
-                // Another store explains more than a refusal at the host's next address.
-                failure = failure instanceof StoreGuard.OtherStoreException ? failure : e;
+                // A node's answer explains more than a refusal at the host's next address.
+                boolean hasAnswer =
+                        failure instanceof StoreGuard.OtherStoreException
+                                || failure instanceof StoreGuard.NotReadyException;
+                failure = hasAnswer ? failure : e;
             }
         }
         throw failure;

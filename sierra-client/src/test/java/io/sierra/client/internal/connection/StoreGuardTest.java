@@ -9,6 +9,7 @@ import io.sierra.client.UnavailableException;
 import io.sierra.client.resp.RespReader;
 import io.sierra.protocol.id.NodeProof;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -149,11 +150,11 @@ final class StoreGuardTest {
     }
 
     @Test
-    void start_succeedsBeforeTheClusterHasFormed_butAppendsWait() {
+    void start_succeedsBeforeTheClusterHasFormed_butAppendsWait() throws InterruptedException {
         first.store = NOT_READY;
         try (SierraClient client = listing(first).connect()) {
             CompletableFuture<?> append = client.command("EAPPEND");
-            first.handshakes.acquireUninterruptibly(4);
+            first.handshakes.acquire(4);
             assertThat(appendedTo).isEmpty();
 
             first.store = "own";
@@ -161,14 +162,28 @@ final class StoreGuardTest {
         }
     }
 
+    /** A start succeeds only for this failure, and localhost often has a second IP address. */
     @Test
-    void namedCluster_isTheOnlyOneUsed() throws IOException {
+    void nodeThatIsNotReady_isReported_althoughTheNextIpAddressRefuses() throws IOException {
+        first.store = NOT_READY;
+        NodeConnector connector = first.fake.connector(/* discovers= */ false);
+        List<InetAddress> resolved =
+                List.of(
+                        InetAddress.getAllByName("127.0.0.1")[0],
+                        InetAddress.getAllByName("::1")[0]);
+
+        assertThatThrownBy(() -> connector.openAny(first.fake.address, resolved, 60_000))
+                .isInstanceOf(StoreGuard.NotReadyException.class);
+    }
+
+    @Test
+    void namedCluster_isTheOnlyOneUsed() throws Exception {
         first.store = "other";
         try (SierraClient client = listing(first, second).clusterId(CLUSTER_ID).connect()) {
             first.replaceWith("restored");
             second.replaceWith("restored");
             CompletableFuture<?> append = client.command("EAPPEND");
-            second.handshakes.acquireUninterruptibly(second.handshakes.availablePermits() + 3);
+            second.handshakes.acquire(second.handshakes.availablePermits() + 3);
 
             second.store = "own";
             assertThat(append.join()).hasToString("own");
