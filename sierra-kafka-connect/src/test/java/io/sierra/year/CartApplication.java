@@ -108,7 +108,7 @@ final class CartApplication implements AutoCloseable {
             if (needsRebuild) {
                 needsRebuild = false;
                 readModel.rebuild(client.store(CartEvent.TYPES));
-                topic.rebuild();
+                topic.rebuild(address);
                 soldItems = 0;
             }
             readers.add(readModel.start(client.store(CartEvent.TYPES)));

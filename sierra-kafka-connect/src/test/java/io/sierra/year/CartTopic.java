@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.kafka.SierraSourceConnector;
 import io.sierra.kafka.SierraSourceTask;
 import io.sierra.year.CartTotals.Line;
 import java.io.IOException;
@@ -37,9 +38,8 @@ final class CartTopic implements SourceTaskContext, OffsetStorageReader {
         this.erased = erased;
     }
 
-    void start(String address) {
-        settings =
-                Map.ofEntries(
+    private static Map<String, String> settingsFor(String address) {
+        return Map.ofEntries(
                         Map.entry("name", "carts"),
                         Map.entry("topic", "carts"),
                         Map.entry("deletions.topic", DELETIONS_TOPIC),
@@ -47,6 +47,10 @@ final class CartTopic implements SourceTaskContext, OffsetStorageReader {
                         Map.entry("exactly.once.support", "required"),
                         Map.entry("sierra.addresses", address),
                         Map.entry("sierra.stream.prefixes", CartEvent.PREFIX));
+    }
+
+    void start(String address) {
+        settings = settingsFor(address);
         task = new SierraSourceTask();
         task.initialize(this);
         task.start(settings);
@@ -60,7 +64,8 @@ final class CartTopic implements SourceTaskContext, OffsetStorageReader {
     }
 
     /** Resets the offsets, and empties the topics. The task must be stopped. */
-    void rebuild() {
+    void rebuild(String address) {
+        assertThat(new SierraSourceConnector().alterOffsets(settingsFor(address), Map.of())).isTrue();
         offsets.clear();
         lines.clear();
         soldItems = 0;

@@ -179,11 +179,11 @@ class ConsumerGapsTest {
         }
         String checkpoint = Objects.requireNonNull(saved.get()).toCheckpoint();
         assertThat(checkpoint).doesNotContain("@");
-        seen.remove("order-{a}2~");
 
         Appended last = append("order-{a}3", PLACED);
         delete("order-{a}3");
         runPast(follow(following.from(Positions.parse(checkpoint))), last);
+        seen.remove("order-{a}2~"); // either subscription may have delivered it
         assertThat(seen).containsExactly("order-{a}2", "order-{a}3");
     }
 

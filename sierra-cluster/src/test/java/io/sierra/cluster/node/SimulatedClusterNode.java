@@ -91,7 +91,7 @@ final class SimulatedClusterNode {
                         table,
                         events.reader(),
                         events::failureOf,
-                        transport::send,
+                        transport,
                         APPEND_TIMEOUT);
         this.cluster =
                 new ClusterNode(
