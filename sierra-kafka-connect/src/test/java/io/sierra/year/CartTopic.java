@@ -40,13 +40,13 @@ final class CartTopic implements SourceTaskContext, OffsetStorageReader {
 
     private static Map<String, String> settingsFor(String address) {
         return Map.ofEntries(
-                        Map.entry("name", "carts"),
-                        Map.entry("topic", "carts"),
-                        Map.entry("deletions.topic", DELETIONS_TOPIC),
-                        Map.entry("value.converter", "ByteArrayConverter"),
-                        Map.entry("exactly.once.support", "required"),
-                        Map.entry("sierra.addresses", address),
-                        Map.entry("sierra.stream.prefixes", CartEvent.PREFIX));
+                Map.entry("name", "carts"),
+                Map.entry("topic", "carts"),
+                Map.entry("deletions.topic", DELETIONS_TOPIC),
+                Map.entry("value.converter", "ByteArrayConverter"),
+                Map.entry("exactly.once.support", "required"),
+                Map.entry("sierra.addresses", address),
+                Map.entry("sierra.stream.prefixes", CartEvent.PREFIX));
     }
 
     void start(String address) {
@@ -65,7 +65,8 @@ final class CartTopic implements SourceTaskContext, OffsetStorageReader {
 
     /** Resets the offsets, and empties the topics. The task must be stopped. */
     void rebuild(String address) {
-        assertThat(new SierraSourceConnector().alterOffsets(settingsFor(address), Map.of())).isTrue();
+        assertThat(new SierraSourceConnector().alterOffsets(settingsFor(address), Map.of()))
+                .isTrue();
         offsets.clear();
         lines.clear();
         soldItems = 0;
