@@ -227,7 +227,7 @@ final class ConsoleCoverageTest {
 
         browser.await(".tiles", "estimate: may include expired events");
         browser.await(NAMES, "Events (estimate)");
-        assertThat(browser.textOf(".names")).contains("include trimmed and expired events");
+        browser.await(".names", "include trimmed and expired events");
     }
 
     @Test
