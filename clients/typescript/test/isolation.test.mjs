@@ -135,7 +135,8 @@ for (const [name, roundTripMs, pausesMs] of [
     const { cluster, node } = await startCluster(t);
     t.mock.timers.enable({ apis: ["setInterval"] });
     const advance = stopClock(t);
-    node.script.CLIENT = node.script.INFO = () => void advance(roundTripMs); // in the handshake
+    for (const name of ["HELLO", "CLIENT", "INFO"])
+      node.script[name] = () => void advance(roundTripMs);
     const store = await cluster.connect(t, { ...PATIENT, discovery: false });
     const sockets = [...node.sockets];
     for (const socket of sockets) socket.cork();
