@@ -196,7 +196,7 @@ export class Call {
       let isSent = false;
       try {
         if (!connection.isReady) await this.wait(connection.opened);
-        if (isTransaction && !connection.guardsTransactions) {
+        if (isTransaction && connection.isReady && !connection.guardsTransactions) {
           // The server could execute the writes behind a rejected MULTI one by one.
           await this.wait(connection.send([["MULTI"], ["EXEC"]]));
         }
