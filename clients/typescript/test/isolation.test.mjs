@@ -9,7 +9,7 @@ import { Store } from "sierradb";
 import { partitionOf } from "../dist/partition-key.js";
 import { MAX_SIDE_CONNECTIONS } from "../dist/routing/side-pool.js";
 import { CHECK_INTERVAL_MS, StallDetector } from "../dist/routing/stall-detector.js";
-import { EVENTS, eventually, FakeCluster } from "./fake-cluster.mjs";
+import { EVENTS, eventually, FakeCluster, PASSWORD } from "./fake-cluster.mjs";
 import { SILENCE, stopClock, until } from "./fake-node.mjs";
 
 const PARTITIONS = 64;
@@ -109,6 +109,15 @@ describe("partitions without a leader", { timeout: 60_000 }, () => {
     await store.append(HEALTHY[0], EVENTS);
     assert.equal(third.received("EAPPEND").length, 1);
   });
+});
+
+test("a transaction that starts before the connection waits for it", async (t) => {
+  const { node } = await startCluster(t);
+  const store = new Store(createClient({ url: node.url, password: PASSWORD }));
+  t.after(() => store.close());
+  node.script.EXEC = () => new Error("ERR the transaction has arrived");
+  const decision = store.decide((tx) => tx.append(HEALTHY[0], ...EVENTS));
+  await assert.rejects(decision, /the transaction has arrived/);
 });
 
 test("a process lives while its call with a signal looks for another node", async (t) => {
