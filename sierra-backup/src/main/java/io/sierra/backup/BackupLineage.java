@@ -2,7 +2,6 @@ package io.sierra.backup;
 
 import static io.sierra.backup.BackupTarget.MANIFESTS;
 
-import io.sierra.backup.targets.BackupId;
 import io.sierra.storage.io.CorruptFileException;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreLineage;
@@ -31,27 +30,27 @@ public record BackupLineage(BackupTarget target) {
         }
     }
 
-    /** Records the lineage of a server, if the server reports one. */
-    public void record(String backupId, EventBackup.Source server) throws IOException {
-        Optional<StoreLineage> lineage = server.lineage();
-        if (lineage.isPresent()) {
-            record(backupId, lineage.get());
+    /** Records the lineage that a server has reported, if any. */
+    public void record(String backupId, Optional<StoreLineage> reported) throws IOException {
+        if (reported.isPresent()) {
+            record(backupId, reported.get());
         }
     }
 
-    /** Returns the lineage of the store that made a backup, as far as the target reveals it. */
-    public StoreLineage of(BackupManifest backup) throws IOException {
+    /**
+     * Returns the lineage of the store that made a backup, as far as the target reveals it.
+     *
+     * @param lastDelta the delta with which the backup ends, if it is a base
+     */
+    public StoreLineage of(BackupManifest backup, Optional<DeltaHeader> lastDelta)
+            throws IOException {
         Optional<StoreLineage> recorded = recordedFor(backup.id());
         if (recorded.isEmpty() && backup.store().features().contains(FormatFeatures.REPLICAS)) {
             // A release before 0.12.0 has copied a node's files, which do not name the cluster.
             recorded = firstIntact(paths());
         }
         StoreLineage lineage = recorded.orElse(rootOf(backup.storeId()));
-        if (!BackupId.isBase(backup.id())) {
-            return lineage;
-        }
-        return new RecoveryPoints(target)
-                .lastDeltaOfBase(backup.id())
+        return lastDelta
                 .map(delta -> lineage.leadingTo(StoreLineage.idOfHistory(delta.history())))
                 .orElse(lineage);
     }

@@ -245,7 +245,7 @@ public final class EventBackup {
             }
             target.markLagging(id, laggingPartitions());
             LaggingPartitionErasureFile.write(target.device(), id, erasures.drain());
-            new BackupLineage(target).record(id, source);
+            new BackupLineage(target).record(id, source.lineage());
             target.writeManifest(result.manifest());
             target.markFirstBackupAfterLoss(loss, id);
             return result;

@@ -363,7 +363,7 @@ public final class ContinuousBackup {
                             /* takesOver= */ knownBases == null,
                             rereads,
                             listener);
-            new BackupLineage(locked).record(base.manifest().id(), source);
+            new BackupLineage(locked).record(base.manifest().id(), source.lineage());
             maintenance.commit(locked, base);
             locked.markFirstBackupAfterLoss(loss, base.manifest().id());
             rereads = false;

@@ -34,7 +34,7 @@ final class RestoreOriginRecorder {
     RestoreOriginRecorder(BackupTarget source, BackupManifest base) throws IOException {
         this.points = new RecoveryPoints(source);
         this.baseId = base.id();
-        this.parent = new BackupLineage(source).of(base);
+        this.parent = new BackupLineage(source).of(base, points.lastDeltaOfBase(baseId));
         this.newestDelta = BackupId.isBase(baseId) ? points.newestDelta() : Optional.empty();
         this.sourceHoldMillis =
                 newestDelta.isPresent() ? holdOf(source, newestDelta.get()) : OptionalLong.empty();

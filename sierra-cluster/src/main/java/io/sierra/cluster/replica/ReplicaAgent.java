@@ -73,9 +73,6 @@ public final class ReplicaAgent implements Runnable {
     private final Mailbox mailbox = new Mailbox(MAILBOX_CAPACITY);
     private final AtomicLong messageBytes = new AtomicLong();
 
-    /** Counted apart from {@link #messageBytes}, so that neither kind displaces the other. */
-    private final AtomicLong largeMessageBytes = new AtomicLong();
-
     /** Counted down when all leadership transfers have completed or timed out. */
     private final CountDownLatch handedOver = new CountDownLatch(1);
 
@@ -225,20 +222,15 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
-    /** Queues a message of any size while less than the limit is queued. Closes its buffer. */
+    /**
+     * Queues a message, which counts against the transport's limit until this closes its buffer.
+     */
     void receiveLarge(int node, MessageCodec.Envelope envelope, OffHeapBytes buffer) {
-        int lengthBytes = buffer.lengthBytes();
-        if (largeMessageBytes.getAndAdd(lengthBytes) >= maxMessageBytes) {
-            largeMessageBytes.addAndGet(-lengthBytes);
-            buffer.close();
-            return; // the sender will resend it
-        }
         long arrival = clock.read();
         mailbox.execute(() -> {
-            largeMessageBytes.addAndGet(-lengthBytes);
             timeouts.onDelay(clock.time() - arrival);
             try (buffer) {
-                onLiveMessage(node, envelope, lengthBytes);
+                onLiveMessage(node, envelope, buffer.lengthBytes());
             }
         });
     }
