@@ -350,7 +350,7 @@ public final class GroupManager implements AutoCloseable {
         try {
             do {
                 backlogs.recordEndsIfDue();
-                group.awaitWork();
+                group.awaitWork(joined.size());
                 group.reconcile();
             } while (joined.computeIfPresent(name, (_, _) -> group.isIdle() ? null : group)
                     != null);

@@ -57,17 +57,15 @@ import org.slf4j.LoggerFactory;
 final class LocalGroupCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(LocalGroupCoordinator.class);
 
-    /** The poll interval, which bounds how long a replicated change goes unnoticed. */
-    private static final long POLL_INTERVAL_MILLIS = 100;
-
     /** How often checkpoints are stored. A crash redelivers events acknowledged after the last. */
     static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * How long a join waits if its consumer has moved here from another node, and may have failed
-     * there. In this time, the other node stores the failure, and this node reads it.
+     * How many poll intervals a join waits if its consumer has moved here from another node, and
+     * may have failed there. In this time, the other node stores the failure, and this node reads
+     * it.
      */
-    private static final long FAILURE_REPORT_MILLIS = 3 * POLL_INTERVAL_MILLIS;
+    private static final int FAILURE_REPORT_POLLS = 3;
 
     private final GroupStateStream stream;
     private final ConsumerClock clock;
@@ -103,6 +101,7 @@ final class LocalGroupCoordinator {
     private final List<CompletableFuture<Void>> flushes = new ArrayList<>();
 
     private long savedAt;
+    private long pollIntervalMillis = GroupPollInterval.millisFor(/* groupCount= */ 1);
 
     /** The member that the last join has replaced, or null. */
     private @Nullable MemberState predecessor;
@@ -191,9 +190,10 @@ final class LocalGroupCoordinator {
         mailbox.add(new Message.Close());
     }
 
-    /** Waits for a message or for the poll interval to pass. */
-    void awaitWork() throws InterruptedException {
-        Message first = mailbox.poll(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    /** Waits for a message, or for the {@link GroupPollInterval} to pass. */
+    void awaitWork(int groupCount) throws InterruptedException {
+        pollIntervalMillis = GroupPollInterval.millisFor(groupCount);
+        Message first = mailbox.poll(pollIntervalMillis, TimeUnit.MILLISECONDS);
         if (first != null) {
             onMessage(first);
         }
@@ -211,7 +211,9 @@ final class LocalGroupCoordinator {
                     if (awaitsFailureReport) {
                         var _ =
                                 done.completeOnTimeout(
-                                        null, FAILURE_REPORT_MILLIS, TimeUnit.MILLISECONDS);
+                                        null,
+                                        FAILURE_REPORT_POLLS * pollIntervalMillis,
+                                        TimeUnit.MILLISECONDS);
                     } else {
                         done.complete(null);
                     }
