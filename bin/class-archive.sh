@@ -2,8 +2,7 @@
 # by POSIX shells.
 #
 # Nearly all of a start is loading classes. -XX:LogClassLoadingCauseFor=NAME -Xlog:class+load+cause says
-# who loads one. The AOT cache of JDK 25 is no substitute for this archive: with ZGC, that cache holds
-# neither linked classes nor method profiles, and startup takes more CPU time.
+# who loads one.
 #
 # make_class_archive JAVA OPTIONS_FILE JAR ARCHIVE runs io.sierra.server.cli.CdsTrainingRun in a directory
 # that it deletes, and writes what classes that has loaded. Without the archive, or with one of another
@@ -30,12 +29,12 @@ is_class_archive_current() {
 }
 
 # make_base_archive JAVA_HOME writes the archive of the JVM's own classes, on which the other one builds. The
-# Java in a release comes without it, since it is never the same twice. ZGC takes one without compressed pointers.
+# Java in a release comes without it, since it is never the same twice.
 make_base_archive() {
-  base=$1/lib/server/classes_nocoops_coh.jsa
+  base=$1/lib/server/classes_coh.jsa
   [ ! -f "$base" ] || return 0
   if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' ${archive_priority:-} "$1/bin/java" -Xshare:dump "-XX:SharedArchiveFile=$base.$$" \
-    -XX:-UseCompressedOops -XX:+UseCompactObjectHeaders; then
+    -Xmx128m -XX:+UseCompactObjectHeaders; then
     mv "$base.$$" "$base"
   fi
   rm -f "$base.$$"

@@ -18,7 +18,7 @@ use_utf8_locale() {
   done
 }
 
-# `replaced_collector Z` prints the flag that takes -XX:+UseZGC back if the user chooses another
+# `replaced_collector G1` prints the flag that takes -XX:+UseG1GC back if the user chooses another
 # collector: the JVM does not start with two.
 replaced_collector() {
   for collector in Serial Parallel G1 Z Shenandoah Epsilon; do

@@ -14,15 +14,12 @@ final class ScenarioServerLauncher {
     /** Environment variable for the client address. If unset, a free local port is used. */
     static final String CLIENT_ADDRESS = "SIERRA_NETWORK_CLIENT_ADDRESS";
 
-    /**
-     * Saves processor time in a sample. The CDS archive is made with ZGC, and therefore works only
-     * without compressed pointers.
-     */
+    /** Saves processor time in a sample. Releases before 0.12.0 use ZGC, and later ones G1. */
     private static final List<String> SAMPLE_FLAGS =
             List.of(
                     "-XX:-UseZGC",
+                    "-XX:-UseG1GC",
                     "-XX:+UseSerialGC",
-                    "-XX:-UseCompressedOops",
                     "-XX:MetaspaceSize=128m",
                     "-Dsierra.passwordIterations=1000");
 

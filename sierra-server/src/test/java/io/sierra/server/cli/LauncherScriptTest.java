@@ -21,6 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -79,10 +80,13 @@ final class LauncherScriptTest {
         assertThat(run.err).isEmpty();
         assertThat(run.out.replaceFirst("/lib/linux/\\w+", "/lib/linux/ARCH"))
                 .isEqualTo(
-                        "@%s -Djava.library.path=%s/lib:%<s/lib/linux/ARCH -Xmx1g -Da=b -cp %s io.sierra.server.cli.Main --dir a b\n"
+                        "@%s -Djava.library.path=%s/lib:%<s/lib/linux/ARCH%s -Xmx1g -Da=b -cp %s io.sierra.server.cli.Main --dir a b\n"
                                 .formatted(
                                         project.resolve("bin/jvm.options").toRealPath(),
                                         jar.resolveSibling(".").toRealPath(),
+                                        OS.LINUX.isCurrentOs()
+                                                ? " -XX:+UseTransparentHugePages"
+                                                : "",
                                         jar.toRealPath()));
     }
 
@@ -110,14 +114,14 @@ final class LauncherScriptTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"Serial", "Parallel", "G1", "Shenandoah", "Epsilon"})
-    void userSelectsOtherCollector_disablesZgc(String collector) throws Exception {
+    @ValueSource(strings = {"Serial", "Parallel", "Z", "Shenandoah", "Epsilon"})
+    void userSelectsOtherCollector_disablesG1(String collector) throws Exception {
         build();
         for (String variable : List.of("SIERRA_JAVA_OPTS", "JAVA_TOOL_OPTIONS")) {
             ProcessBuilder builder = launcher();
             builder.environment().put(variable, "-Da=b -XX:+Use" + collector + "GC");
 
-            assertThat(start(builder).out).as(variable).contains(" -XX:-UseZGC ");
+            assertThat(start(builder).out).as(variable).contains(" -XX:-UseG1GC ");
         }
     }
 
@@ -134,10 +138,10 @@ final class LauncherScriptTest {
     }
 
     @Test
-    void userSelectsZgc_keepsZgcEnabled() throws Exception {
+    void userSelectsG1_keepsG1Enabled() throws Exception {
         build();
         ProcessBuilder builder = launcher();
-        builder.environment().put("SIERRA_JAVA_OPTS", "-XX:+UseZGC -XX:+UseGCOverheadLimit");
+        builder.environment().put("SIERRA_JAVA_OPTS", "-XX:+UseG1GC -XX:+UseGCOverheadLimit");
 
         assertThat(start(builder).out).doesNotContain("-XX:-Use");
     }

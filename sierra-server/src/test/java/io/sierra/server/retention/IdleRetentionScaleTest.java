@@ -37,7 +37,7 @@ final class IdleRetentionScaleTest {
                                 ChildJvm.JAVA,
                                 "@" + Path.of("..", "bin", "jvm.options"),
                                 "-Xmx112m",
-                                "-XX:-UseZGC",
+                                "-XX:-UseG1GC",
                                 "-XX:+UseSerialGC",
                                 "-Dsierra.pendingSealLimit=256",
                                 "-cp",
