@@ -29,9 +29,9 @@ import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.routing.AppendRouter;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.transport.PeerTransport;
-import io.sierra.cluster.transport.PerThreadMessageBatch;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.concurrent.PerThreadBatch;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
@@ -517,7 +517,7 @@ public final class ClusterManager {
 
     /** Sends heartbeats and metadata, in one frame for each node. */
     private void sendPeriodicMessages(long now) {
-        var _ = PerThreadMessageBatch.begin();
+        var _ = PerThreadBatch.begin();
         try {
             boolean hasSentHeartbeats = monitors.heartbeats().onTick(now, membership.knownNodes());
             monitors.userList().onTick();
@@ -533,7 +533,7 @@ public final class ClusterManager {
                 remote.broadcaster().broadcastUrgent();
             }
         } finally {
-            PerThreadMessageBatch.end();
+            PerThreadBatch.end();
         }
     }
 
@@ -842,8 +842,8 @@ public final class ClusterManager {
         if (membership.identity().incarnation() == next) {
             LOG.warn(
                     "the data directory of this node is an old copy or has lost synced writes. The"
-                        + " node rejoins as a new member and replicates the missing data from the"
-                        + " other nodes");
+                            + " node rejoins as a new member and replicates the missing data from the"
+                            + " other nodes");
             Member self = new Member(identity.nodeIndex(), next);
             remote.beginIncarnation(self);
             replicas.beginIncarnation(self);

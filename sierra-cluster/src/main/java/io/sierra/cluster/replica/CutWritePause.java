@@ -1,6 +1,6 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.transport.PerThreadMessageBatch;
+import io.sierra.storage.concurrent.PerThreadBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -60,8 +60,7 @@ public final class CutWritePause {
                 onPaused.accept(List.copyOf(led));
             }
         }
-        PerThreadMessageBatch
-                .flush(); // the pause ends only after the coordinator has received the report
+        PerThreadBatch.flush(); // the pause ends only after the coordinator has received the report
         try {
             var _ = end.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException _) {

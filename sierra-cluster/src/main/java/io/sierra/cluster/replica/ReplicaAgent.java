@@ -5,7 +5,6 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicaLogSummary;
 import io.sierra.cluster.partition.ReplicationMessage;
 import io.sierra.cluster.partition.TermIndex;
-import io.sierra.cluster.transport.PerThreadMessageBatch;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
@@ -16,6 +15,7 @@ import io.sierra.storage.agent.Mailbox;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.concurrent.PerThreadBatch;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.concurrent.TimeSlice;
 import io.sierra.storage.read.OffHeapBytes;
@@ -415,14 +415,14 @@ public final class ReplicaAgent implements Runnable {
 
     @Override
     public void run() {
-        var _ = PerThreadMessageBatch.begin();
+        var _ = PerThreadBatch.begin();
         buckets.forEach(owned -> owned.readHistoryInBackground(() -> mailbox.execute(() -> {})));
         for (long now = nanoTime.getAsLong(); shouldContinue(now); now = nanoTime.getAsLong()) {
             hasSynced = false;
             int work = doWork(now);
             // Under load, leave the ACKs buffered: the next iteration sends them with its entries.
             if (!hasSynced || mailbox.isEmpty()) {
-                PerThreadMessageBatch.flush();
+                PerThreadBatch.flush();
             }
             if (work == 0) {
                 long timeout = clock.nanosUntilTick(now);
@@ -433,7 +433,7 @@ public final class ReplicaAgent implements Runnable {
             }
         }
         failAllPending();
-        PerThreadMessageBatch.end();
+        PerThreadBatch.end();
     }
 
     /** Returns false once the agent is closed and its leadership transfers have ended. */
@@ -541,7 +541,7 @@ public final class ReplicaAgent implements Runnable {
     /** Sends the messages of a batch before its sync, so that the followers write in parallel. */
     private void beforeSync() {
         outgoing.flush();
-        PerThreadMessageBatch.flush();
+        PerThreadBatch.flush();
         hasSynced = true;
     }
 

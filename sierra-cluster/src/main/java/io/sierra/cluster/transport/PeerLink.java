@@ -1,5 +1,6 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.storage.concurrent.PerThreadBatch;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.OffHeapBytes;
 import java.io.IOException;
@@ -58,6 +59,7 @@ final class PeerLink {
     private final PeerId id;
     private final Owner owner;
     private final PeerOutbox outbox = new PeerOutbox();
+    private final Runnable push = this::push;
     private final SendBufferEstimator buffer = new SendBufferEstimator(System.nanoTime());
 
     /** Guards {@link #writer}; held from the moment that messages leave the outbox. */
@@ -121,7 +123,7 @@ final class PeerLink {
     /** Sends or queues a message; returns false if the outbox is full. Thread-safe. */
     boolean offer(byte[] message) {
         boolean isTaken = outbox.offer(message);
-        if (isTaken && !PerThreadMessageBatch.keeps(this)) {
+        if (isTaken && !PerThreadBatch.defer(push)) {
             push();
         }
         return isTaken;

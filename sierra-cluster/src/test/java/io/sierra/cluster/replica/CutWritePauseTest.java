@@ -2,8 +2,8 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.transport.PerThreadMessageBatch;
 import io.sierra.cluster.transport.SendRoundProbe;
+import io.sierra.storage.concurrent.PerThreadBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -22,13 +22,13 @@ final class CutWritePauseTest {
         pause.begin(1);
         pause.resumeWrites();
 
-        var _ = PerThreadMessageBatch.begin();
+        var _ = PerThreadBatch.begin();
         try {
             pause.block(List.of());
             assertThat(batchedReports).containsExactly(true);
             assertThat(round.awaitsFlush()).isFalse();
         } finally {
-            PerThreadMessageBatch.end();
+            PerThreadBatch.end();
         }
     }
 }

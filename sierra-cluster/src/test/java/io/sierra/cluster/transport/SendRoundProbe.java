@@ -1,8 +1,9 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.storage.concurrent.PerThreadBatch;
 import io.sierra.storage.read.OffHeapBytes;
 
-/** Lets tests in other packages observe the current thread's {@link PerThreadMessageBatch}. */
+/** Lets tests in other packages observe the current thread's {@link PerThreadBatch}. */
 public final class SendRoundProbe implements PeerLink.Owner {
     /** Queues a message on a link that has no connection. */
     public boolean queueMessage() {
@@ -12,7 +13,7 @@ public final class SendRoundProbe implements PeerLink.Owner {
     }
 
     public boolean awaitsFlush() {
-        return PerThreadMessageBatch.hasPendingMessages();
+        return PerThreadBatch.hasDeferredSignals();
     }
 
     @Override

@@ -12,7 +12,6 @@ import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.node.Cluster;
-import io.sierra.cluster.transport.PerThreadMessageBatch;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
@@ -24,6 +23,7 @@ import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.concurrent.PerThreadBatch;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -344,7 +344,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     public @Nullable Failure submitAppend(PendingAppend append) {
         Failure rejection = reserveMemory(append.moreBytes(), append.lengthBytes());
         if (rejection == null) {
-            sendInOneRound();
+            beginAppendBatch();
             rejection = frontEnd.node().offer(append);
         }
         if (rejection == null) {
@@ -364,11 +364,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return frontEnd.node();
     }
 
-    /** Batches the appends that this event loop iteration forwards to other nodes. */
-    private void sendInOneRound() {
-        if (channel.eventLoop() instanceof SingleThreadEventLoop loop
-                && PerThreadMessageBatch.begin()) {
-            loop.executeAfterEventLoopIteration(PerThreadMessageBatch::end);
+    /** Hands the appends of this event loop iteration to writers and other nodes together. */
+    private void beginAppendBatch() {
+        if (channel.eventLoop() instanceof SingleThreadEventLoop loop && PerThreadBatch.begin()) {
+            loop.executeAfterEventLoopIteration(PerThreadBatch::end);
         }
     }
 

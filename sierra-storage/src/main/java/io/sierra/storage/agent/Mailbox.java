@@ -1,6 +1,7 @@
 package io.sierra.storage.agent;
 
 import io.sierra.storage.concurrent.Counter;
+import io.sierra.storage.concurrent.PerThreadBatch;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.concurrent.TimeSlice;
 import java.lang.invoke.VarHandle;
@@ -22,9 +23,13 @@ import org.jspecify.annotations.Nullable;
  * all accepted requests.
  */
 public final class Mailbox {
+    /** So many requests fill a batch well enough that the owner need not wait for the sender's. */
+    private static final int WAKE_UP_COUNT = 32;
+
     private final int capacity;
     private final AtomicReference<@Nullable MailboxEntry> newest = new AtomicReference<>();
     private final ClosedMarker end = new ClosedMarker();
+    private final Runnable wakeUp = this::wakeUp;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     /** Head of the FIFO list of requests that the owner has unlinked but not yet consumed. */
@@ -42,19 +47,26 @@ public final class Mailbox {
         this.capacity = capacity;
     }
 
-    /** Adds a request and wakes the owner. Returns false if full or closed. Any thread. */
+    /**
+     * Adds a request and wakes the owner, at the latest when the sender's {@link PerThreadBatch}
+     * ends. Returns false if full or closed. Any thread.
+     */
     public boolean offer(AppendRequest request) {
+        boolean isDeferred = PerThreadBatch.defer(wakeUp); // first, because it may allocate
         MailboxEntry last;
+        int number;
         do {
             last = newest.get();
-            int number = last == null ? 1 : last.number + 1;
+            number = last == null ? 1 : last.number + 1;
             if (last == end || number + taken.get() > capacity) {
                 return false;
             }
             request.next = (AppendRequest) last;
             request.number = number;
         } while (!newest.compareAndSet(last, request));
-        wakeUp();
+        if (!isDeferred || number == WAKE_UP_COUNT) {
+            wakeUp();
+        }
         return true;
     }
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.concurrent.PerThreadBatch;
 import io.sierra.storage.concurrent.Threads;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.TestScale;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -59,6 +61,45 @@ final class MailboxTest {
         assertThat(drain(mailbox, 10)).isEqualTo(3);
         assertThat(numbersOf(0)).containsExactly(0, 1, 2, 4, 5);
         assertThat(mailbox.isEmpty()).isTrue();
+    }
+
+    @Test
+    void batchingSender_wakesTheOwnerWhenItsBatchEnds() throws InterruptedException {
+        Mailbox mailbox = new Mailbox(100);
+        Thread owner = startSleepingOwner(mailbox);
+
+        var _ = PerThreadBatch.begin();
+        try {
+            assertThat(mailbox.offer(new Request(0, 0))).isTrue();
+            assertThat(PerThreadBatch.hasDeferredSignals()).isTrue();
+        } finally {
+            PerThreadBatch.end();
+        }
+
+        assertThat(owner.join(Duration.ofMinutes(1))).isTrue();
+    }
+
+    @Test
+    void batchingSender_wakesTheOwnerEarlyForManyRequests() throws InterruptedException {
+        Mailbox mailbox = new Mailbox(100);
+        Thread owner = startSleepingOwner(mailbox);
+
+        var _ = PerThreadBatch.begin();
+        try {
+            assertThat(IntStream.range(0, 100)).allMatch(n -> mailbox.offer(new Request(0, n)));
+            assertThat(owner.join(Duration.ofMinutes(1))).isTrue();
+        } finally {
+            PerThreadBatch.end();
+        }
+    }
+
+    /** Returns a thread that sleeps in the mailbox, and ends when it is woken. */
+    private static Thread startSleepingOwner(Mailbox mailbox) {
+        Thread owner = Thread.ofPlatform().daemon().start(() -> mailbox.await(Long.MAX_VALUE));
+        while (owner.isAlive() && owner.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+        return owner;
     }
 
     /** Every accepted request must be drained, and no rejected request may be. */
