@@ -117,6 +117,9 @@ final class AppendDeduplicator {
         if (pending != null) {
             return answerFromUncommitted(transaction, pending);
         }
+        if (!reader.canHoldEvent(id)) {
+            return null;
+        }
         PrefetchedLookup hint = prefetch.hintOfEvent(id, transaction.events(), index);
         if (hint.isKnownAbsent()) {
             return null;

@@ -60,10 +60,10 @@ final class AppendValidationPrefetcher {
         }
     }
 
-    private static void addIds(List<NewEvent> events, int first, IndexPrefetchBatch batch) {
+    private void addIds(List<NewEvent> events, int first, IndexPrefetchBatch batch) {
         for (int i = first; i < events.size() && batch.count() < MAX_EVENTS; i++) {
             EventId id = events.get(i).id();
-            if (id != null) {
+            if (id != null && reader.canHoldEvent(id)) {
                 batch.addEventLookup(id.mostSignificantBits(), id.leastSignificantBits());
             }
         }
@@ -108,8 +108,8 @@ final class AppendValidationPrefetcher {
     }
 
     /**
-     * Returns the hint for the id of {@code events[index]}. Prefetches the following ids if
-     * necessary.
+     * Returns the hint for the id of {@code events[index]}, which an index {@linkplain
+     * BucketReader#canHoldEvent can hold}. Prefetches the following ids if necessary.
      */
     PrefetchedLookup hintOfEvent(EventId id, List<NewEvent> events, int index) {
         long high = id.mostSignificantBits();

@@ -67,7 +67,7 @@ final class StreamHeadCache {
     private final AppendValidationPrefetcher prefetch;
     private final WatermarkSource confirmed;
     private final @Nullable Page[] pages;
-    private final int setMask;
+    private final int setCount;
     private final Map<StreamKey, OverflowEntry> overflow = new HashMap<>();
 
     /** Uncommitted tombstones that delete a whole stream, which readers do not see yet. */
@@ -117,7 +117,6 @@ final class StreamHeadCache {
 
     private record PendingDeletion(int partitionId, long lastVersion, long tombstoneSequence) {}
 
-    /** Creates a cache of {@code capacityBytes}, rounded down to a power of two. */
     StreamHeadCache(
             BucketReader reader,
             AppendValidationPrefetcher prefetch,
@@ -127,9 +126,8 @@ final class StreamHeadCache {
         this.reader = reader;
         this.confirmed = confirmed;
         long setBytes = (long) WAYS * BYTES_PER_HEAD;
-        int sets = (int) Long.highestOneBit(Math.clamp(capacityBytes / setBytes, 1, 1 << 24));
-        this.pages = new @Nullable Page[Math.ceilDiv(sets, Page.MAX_SETS)];
-        this.setMask = sets - 1;
+        this.setCount = Math.clamp(capacityBytes / setBytes, 1, 1 << 24);
+        this.pages = new @Nullable Page[Math.ceilDiv(setCount, Page.MAX_SETS)];
     }
 
     long hits() {
@@ -430,7 +428,7 @@ final class StreamHeadCache {
         int number = setOf(stream) / Page.MAX_SETS;
         Page page = pages[number];
         if (page == null) {
-            page = new Page(Math.min(setMask + 1, Page.MAX_SETS));
+            page = new Page(Math.min(setCount - number * Page.MAX_SETS, Page.MAX_SETS));
             pages[number] = page;
         }
         return page;
@@ -442,7 +440,7 @@ final class StreamHeadCache {
     }
 
     private int setOf(StreamKey stream) {
-        return (int) (stream.low() ^ (stream.low() >>> 32)) & setMask;
+        return (int) Math.unsignedMultiplyHigh(stream.high(), setCount);
     }
 
     private static StreamHead headAt(Page page, int slot) {

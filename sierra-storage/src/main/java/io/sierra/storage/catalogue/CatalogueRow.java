@@ -111,6 +111,11 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return streamVersion == 0 ? 2 + 1 : 2;
     }
 
+    /** Returns the {@link CatalogueRowKind#WEIGHT} of two rows together. */
+    static long sumOfWeights(long one, long other) {
+        return (one + (other & ~1)) | (other & 1);
+    }
+
     /** Returns 1 if this is the stream's first row in any file, and 0 otherwise. */
     long streams() {
         return value(CatalogueRowKind.WEIGHT) & 1;
@@ -155,6 +160,25 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         CatalogueRow combined = newer.copy();
         kind.addOlder(combined, this);
         return combined;
+    }
+
+    /** Returns the kind and the first 7 bytes of the name, as a word that sorts like the row. */
+    long keyHigh() {
+        return (long) kind.rank() << (Long.SIZE - Byte.SIZE) | nameWord(0) >>> Byte.SIZE;
+    }
+
+    /** Returns the 8 bytes of the name that follow those of {@link #keyHigh}. */
+    long keyLow() {
+        return nameWord(Long.BYTES - 1);
+    }
+
+    /** Returns 8 bytes of the name in big-endian order, padded with zeros. */
+    private long nameWord(int offset) {
+        int length = nameEnd - nameStart - offset;
+        if (length <= 0) return 0;
+        // The number follows the name, so the read stays within the row.
+        long word = Long.reverseBytes((long) LONG.get(bytes, nameStart + offset));
+        return length >= Long.BYTES ? word : word & -1L << (Long.BYTES - length) * Byte.SIZE;
     }
 
     boolean hasKeyOf(CatalogueRow other) {

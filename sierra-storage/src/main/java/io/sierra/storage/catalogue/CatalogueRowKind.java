@@ -80,7 +80,9 @@ enum CatalogueRowKind {
             }
             case EXPIRED, NAME, DAY -> add(row, older, 0);
             case STREAM ->
-                    row.setWeight(row.events() + older.events(), row.begins() || older.begins());
+                    row.setValue(
+                            WEIGHT,
+                            CatalogueRow.sumOfWeights(row.value(WEIGHT), older.value(WEIGHT)));
             case SUM -> throw new IllegalStateException("prefix sums cannot be merged");
         }
     }

@@ -1,6 +1,7 @@
 package io.sierra.storage.catalogue;
 
 import io.sierra.storage.index.CursorHeap;
+import io.sierra.storage.index.SortedCursor;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -12,7 +13,7 @@ final class MergingRowCursor implements RowCursor {
     private boolean hasMore;
 
     /** A cursor with its current row. */
-    private static final class PeekingCursor {
+    private static final class PeekingCursor extends SortedCursor<PeekingCursor> {
         private final RowCursor cursor;
         private @Nullable CatalogueRow row;
 
@@ -20,9 +21,18 @@ final class MergingRowCursor implements RowCursor {
             this.cursor = cursor;
         }
 
-        boolean next() throws IOException {
+        @Override
+        protected boolean next() throws IOException {
             row = cursor.next();
-            return row != null;
+            if (row == null) return false;
+            keyHigh = row.keyHigh();
+            keyLow = row.keyLow();
+            return true;
+        }
+
+        @Override
+        protected int compareRest(PeekingCursor other) {
+            return row().compareTo(other.row());
         }
 
         CatalogueRow row() {
@@ -32,12 +42,7 @@ final class MergingRowCursor implements RowCursor {
 
     /** Creates a merge of cursors, which must be ordered from oldest to newest events. */
     MergingRowCursor(List<RowCursor> cursors) throws IOException {
-        heap =
-                new CursorHeap<>(
-                        cursors.stream().map(PeekingCursor::new).toList(),
-                        PeekingCursor::next,
-                        head -> head.row().kind().rank(),
-                        (a, b) -> a.row().compareTo(b.row()));
+        heap = new CursorHeap<>(cursors.stream().map(PeekingCursor::new).toList());
         hasMore = heap.next();
     }
 

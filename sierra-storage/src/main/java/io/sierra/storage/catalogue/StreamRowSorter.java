@@ -22,45 +22,37 @@ final class StreamRowSorter {
     /** Maximum number of rows that can be sorted at once. */
     static final int MAX_ROWS = 1 << INDEX_BITS;
 
+    private static final int VALUES_BYTES = CatalogueRowKind.STREAM.valueCount() * Long.BYTES;
+
     private ByteBuffer rows = ByteBuffer.allocate(0);
     private final IntArrayList offsets = new IntArrayList();
 
+    /**
+     * Adds an event to the last row if that is of its stream, as in most transactions, or else to a
+     * new row.
+     */
     void add(EventView event) {
         int nameLength = event.streamIdLengthBytes();
-        ensureCapacity(
-                CatalogueRow.HEAD_BYTES
-                        + nameLength
-                        + (1 + CatalogueRowKind.STREAM.valueCount()) * Long.BYTES);
-        offsets.addInt(rows.position());
+        int keyLength = CatalogueRow.HEAD_BYTES + nameLength + Long.BYTES;
+        ensureCapacity(keyLength + VALUES_BYTES);
+        int start = rows.position();
         rows.put((byte) CatalogueRowKind.STREAM.code()).put((byte) nameLength);
         event.copyStreamId(rows.array(), rows.position());
         rows.position(rows.position() + nameLength).putLong(event.partitionId());
+
+        long weight = CatalogueRow.weightOf(event.streamVersion());
+        int last = offsets.isEmpty() ? -1 : offsets.getInt(size() - 1);
+        byte[] bytes = rows.array();
+        if (last >= 0
+                && Arrays.equals(bytes, last, last + keyLength, bytes, start, start + keyLength)) {
+            weight = CatalogueRow.sumOfWeights(weight, rows.getLong(start - Long.BYTES));
+            rows.position(last + keyLength);
+        } else {
+            offsets.addInt(start);
+        }
         rows.putLong(event.partitionKeyMostSignificantBits());
         rows.putLong(event.partitionKeyLeastSignificantBits());
-        rows.putLong(event.streamVersion()).putLong(event.timestampNanos());
-        rows.putLong(CatalogueRow.weightOf(event.streamVersion()));
-        if (size() > 1) {
-            combineLastRows();
-        }
-    }
-
-    /** Combines the last two rows if they belong to one stream, as in most transactions. */
-    private void combineLastRows() {
-        int olderOffset = offsets.getInt(size() - 2);
-        int newerOffset = offsets.getInt(size() - 1);
-        CatalogueRow older = CatalogueRow.at(rows.array(), olderOffset);
-        CatalogueRow newer = CatalogueRow.at(rows.array(), newerOffset);
-        if (newer.hasKeyOf(older)) {
-            CatalogueRowKind.STREAM.addOlder(newer, older);
-            System.arraycopy(
-                    rows.array(),
-                    newerOffset,
-                    rows.array(),
-                    olderOffset,
-                    newerOffset - olderOffset);
-            rows.position(newerOffset);
-            offsets.popInt();
-        }
+        rows.putLong(event.streamVersion()).putLong(event.timestampNanos()).putLong(weight);
     }
 
     private void ensureCapacity(int lengthBytes) {

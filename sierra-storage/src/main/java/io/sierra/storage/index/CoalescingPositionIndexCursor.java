@@ -8,7 +8,7 @@ import java.util.Arrays;
  * partition into one. A large segment is first indexed in parts, and this cursor turns the parts'
  * entries into those that indexing the whole segment would give.
  */
-final class CoalescingPositionIndexCursor extends AbstractPositionIndexCursor {
+final class CoalescingPositionIndexCursor extends PositionIndexCursor {
     private final PositionIndexCursor parts;
 
     /** True if {@link #parts} is positioned at an entry that has not been consumed yet. */
@@ -42,13 +42,9 @@ final class CoalescingPositionIndexCursor extends AbstractPositionIndexCursor {
     }
 
     @Override
-    public boolean next() throws IOException {
+    protected boolean next() throws IOException {
         if (!hasMore) return false;
-        keyHigh = parts.keyHigh();
-        keyLow = parts.keyLow();
-        firstNumber = parts.firstVersionOrSequence();
-        segmentNumber = parts.segmentNumber();
-        hasDefaultPartitionKey = true;
+        copyEntry(parts);
         count = 0;
         do {
             appendCurrentEntry();
@@ -70,7 +66,7 @@ final class CoalescingPositionIndexCursor extends AbstractPositionIndexCursor {
     }
 
     @Override
-    public int frameOffsetUnits(int index) {
+    int frameOffsetUnits(int index) {
         return units[index];
     }
 }

@@ -48,28 +48,15 @@ final class EventIdIndexFile {
         return file.longAt(at + EventIdIndexEntryLayout.LOCATION_OFFSET);
     }
 
-    private final class FileCursor implements EventIdIndexCursor {
+    private final class FileCursor extends EventIdIndexCursor {
         private final IndexEntrySearch.Pass entries = search.pass();
-        private long hash;
-        private long location;
 
         @Override
-        public boolean next() throws CorruptIndexException {
+        protected boolean next() throws CorruptIndexException {
             long at = entries.next();
             if (at < 0) return false;
-            hash = EventIdIndexFile.this.hash(at);
-            location = EventIdIndexFile.this.location(at);
+            setEntry(EventIdIndexFile.this.hash(at), EventIdIndexFile.this.location(at));
             return true;
-        }
-
-        @Override
-        public long hash() {
-            return hash;
-        }
-
-        @Override
-        public long location() {
-            return location;
         }
     }
 }

@@ -7,23 +7,23 @@ import java.util.function.IntPredicate;
  * A cursor over the event id index that returns only the entries whose events are in selected
  * segments.
  */
-record FilteredEventIdIndexCursor(EventIdIndexCursor delegate, IntPredicate segments)
-        implements EventIdIndexCursor {
+final class FilteredEventIdIndexCursor extends EventIdIndexCursor {
+    private final EventIdIndexCursor all;
+    private final IntPredicate segments;
+
+    FilteredEventIdIndexCursor(EventIdIndexCursor all, IntPredicate segments) {
+        this.all = all;
+        this.segments = segments;
+    }
+
     @Override
-    public boolean next() throws IOException {
-        while (delegate.next()) {
-            if (segments.test(FrameLocation.segmentNumber(delegate.location()))) return true;
+    protected boolean next() throws IOException {
+        while (all.next()) {
+            if (segments.test(FrameLocation.segmentNumber(all.location()))) {
+                setEntry(all.hash(), all.location());
+                return true;
+            }
         }
         return false;
-    }
-
-    @Override
-    public long hash() {
-        return delegate.hash();
-    }
-
-    @Override
-    public long location() {
-        return delegate.location();
     }
 }

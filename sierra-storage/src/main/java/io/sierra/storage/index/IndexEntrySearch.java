@@ -120,20 +120,14 @@ final class IndexEntrySearch {
 
     /** Visits the entries in order, and loads and verifies them a page at a time. */
     final class Pass {
+        private final IndexFile.Window window = file.new Window();
         private long entry;
-        private long position;
-        private long loadedEnd;
 
         /** Returns the file position of the next entry, or -1 at the end. */
         long next() throws CorruptIndexException {
-            if (entry == count) return -1;
-            position += entryLength;
-            if (position + entryLength > loadedEnd) {
-                position = position(entry);
-                loadedEnd = IndexBlock.payloadEndOfPage(position + entryLength - 1);
-            }
-            entry++;
-            return position;
+            return entry == count
+                    ? -1
+                    : window.position(start + entry++ * entryLength, entryLength);
         }
     }
 

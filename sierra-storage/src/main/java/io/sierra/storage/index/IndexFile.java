@@ -116,6 +116,23 @@ final class IndexFile {
         return position;
     }
 
+    /** Like {@link IndexFile#position}, for a pass that reads many values from each page. */
+    final class Window {
+        private long startOffset;
+        private long endOffset;
+        private long startPosition;
+
+        long position(long payloadOffset, int length) throws CorruptIndexException {
+            if (payloadOffset < startOffset || payloadOffset + length > endOffset) {
+                startPosition = IndexFile.this.position(payloadOffset, length);
+                startOffset = payloadOffset;
+                long endPosition = IndexBlock.payloadEndOfPage(startPosition + length - 1);
+                endOffset = startOffset + endPosition - startPosition;
+            }
+            return startPosition + payloadOffset - startOffset;
+        }
+    }
+
     private static long positionOf(long payloadOffset) {
         return payloadOffset
                 + payloadOffset / IndexBlock.PAYLOAD_LENGTH * IndexBlock.TRAILER_LENGTH;

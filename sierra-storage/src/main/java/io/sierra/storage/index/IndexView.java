@@ -69,6 +69,15 @@ final class IndexView extends RefCounted {
         return covered > 0 && !filterOf(kind).mayContain(keyHigh) ? covered : 0;
     }
 
+    /** Returns true if a table or an in-memory index can hold an id. Bucket thread only. */
+    boolean canHold(long idTime) {
+        long newest = newestIdTime;
+        for (int i = 0; i < open.size(); i++) { // an iterator would allocate
+            newest = EventIdTimestamp.merge(newest, open.get(i).newestIdTime());
+        }
+        return EventIdTimestamp.canHold(newest, idTime);
+    }
+
     /** Loads the filter lines that {@link #tablesWithout} will read into the CPU cache. */
     long touchRecent(IndexKind kind, long keyHigh, long idTime) {
         return filteredTables(kind, idTime) > 0 ? filterOf(kind).touch(keyHigh) : 0;

@@ -3,6 +3,7 @@ package io.sierra.storage.index;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,8 @@ final class MemoryEventIdIndex {
     private static final int PAGE_COUNT = 1 << PAGE_BITS;
     private static final int FIRST_CAPACITY = 8;
     private static final int BYTES_PER_SLOT = Long.BYTES + Integer.BYTES;
+    private static final Page EMPTY_PAGE = new Page(0);
+
     private static final VarHandle PAGE = MethodHandles.arrayElementVarHandle(Page[].class);
     private static final VarHandle HASH = MethodHandles.arrayElementVarHandle(long[].class);
 
@@ -80,7 +83,7 @@ final class MemoryEventIdIndex {
 
     /** Returns a cursor sorted by hash, then offset. The index must no longer be written to. */
     EventIdIndexCursor cursor(int segmentNumber) {
-        return new SortedCursor(segmentNumber);
+        return new PageCursor(segmentNumber);
     }
 
     private static final class Page {
@@ -133,47 +136,28 @@ final class MemoryEventIdIndex {
         }
     }
 
-    private final class SortedCursor implements EventIdIndexCursor {
+    private final class PageCursor extends EventIdIndexCursor {
         private final int segmentNumber;
         private int nextPage;
-        private @Nullable Page page;
+        private Page page = EMPTY_PAGE;
         private int[] slots = {};
-        private int at = -1;
+        private int nextSlot;
 
-        SortedCursor(int segmentNumber) {
+        PageCursor(int segmentNumber) {
             this.segmentNumber = segmentNumber;
         }
 
         @Override
-        public boolean next() {
-            at++;
-            while (at >= slots.length) {
+        protected boolean next() {
+            while (nextSlot == slots.length) {
                 if (nextPage == PAGE_COUNT) return false;
-                openPage((Page) PAGE.getAcquire(pages, nextPage++));
+                page = Objects.requireNonNullElse(pages[nextPage++], EMPTY_PAGE);
+                slots = HashSlotSorter.sort(page.hashes, 1, page::compare);
+                nextSlot = 0;
             }
+            int slot = slots[nextSlot++];
+            setEntry(page.hashes[slot], FrameLocation.ofUnits(segmentNumber, page.units[slot]));
             return true;
-        }
-
-        private void openPage(@Nullable Page next) {
-            page = next;
-            at = 0;
-            slots = next == null ? new int[0] : HashSlotSorter.sort(next.hashes, 1, next::compare);
-        }
-
-        @Override
-        public long hash() {
-            return page().hashes[slots[at]];
-        }
-
-        @Override
-        public long location() {
-            return FrameLocation.ofUnits(segmentNumber, page().units[slots[at]]);
-        }
-
-        private Page page() {
-            if (page == null)
-                throw new IllegalStateException("the cursor is not positioned on an index entry");
-            return page;
         }
     }
 }

@@ -1,17 +1,20 @@
 package io.sierra.storage.index;
 
 import io.sierra.storage.index.MemoryPositionIndex.Page;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A sorted cursor over an in-memory stream or partition index that is no longer written to. */
-final class MemoryPositionIndexCursor implements PositionIndexCursor {
+final class MemoryPositionIndexCursor extends PositionIndexCursor {
+    private static final Page EMPTY_PAGE = new Page(/* capacity= */ 0, /* pageBits= */ 0);
+
     private final @Nullable Page[] pages;
     private final PostingLists postings;
-    private final int segmentNumber;
     private int nextPage;
-    private @Nullable Page page;
+    private Page page = EMPTY_PAGE;
     private int[] slots = {};
-    private int at = -1;
+    private int nextSlot;
+    private long state;
 
     MemoryPositionIndexCursor(@Nullable Page[] pages, PostingLists postings, int segmentNumber) {
         this.pages = pages;
@@ -20,54 +23,25 @@ final class MemoryPositionIndexCursor implements PositionIndexCursor {
     }
 
     @Override
-    public boolean next() {
-        at++;
-        while (at >= slots.length) {
+    protected boolean next() {
+        while (nextSlot == slots.length) {
             if (nextPage == pages.length) return false;
-            page = pages[nextPage++];
-            slots = page == null ? new int[0] : page.sortedSlots();
-            at = 0;
+            page = Objects.requireNonNullElse(pages[nextPage++], EMPTY_PAGE);
+            slots = page.sortedSlots();
+            nextSlot = 0;
         }
+        int slot = slots[nextSlot++];
+        keyHigh = page.keyHigh(slot);
+        keyLow = page.keyLow(slot);
+        firstNumber = page.firstNumber(slot);
+        hasDefaultPartitionKey = page.hasDefaultPartitionKey(slot);
+        state = page.state(slot);
+        count = PostingLists.count(state);
         return true;
     }
 
     @Override
-    public long keyHigh() {
-        return page().keyHigh(slots[at]);
-    }
-
-    @Override
-    public long keyLow() {
-        return page().keyLow(slots[at]);
-    }
-
-    @Override
-    public long firstVersionOrSequence() {
-        return page().firstNumber(slots[at]);
-    }
-
-    @Override
-    public boolean hasDefaultPartitionKey() {
-        return page().hasDefaultPartitionKey(slots[at]);
-    }
-
-    @Override
-    public int eventCount() {
-        return PostingLists.count(page().state(slots[at]));
-    }
-
-    @Override
-    public int segmentNumber() {
-        return segmentNumber;
-    }
-
-    @Override
-    public int frameOffsetUnits(int index) {
-        return postings.get(page().state(slots[at]), index);
-    }
-
-    private Page page() {
-        if (page == null) throw new IllegalStateException("no entry");
-        return page;
+    int frameOffsetUnits(int index) {
+        return postings.get(state, index);
     }
 }

@@ -5,27 +5,56 @@ import java.io.IOException;
 /**
  * A cursor over a <i>position index</i>, which locates events on disk by stream version or by
  * partition sequence. Entries are sorted by the unsigned key that identifies the stream or
- * partition, then by their first version or sequence.
+ * partition, then by their first version or sequence. A subclass sets all fields in {@link #next}.
  */
-interface PositionIndexCursor {
-    /** Advances to the next entry; returns false at the end. */
-    boolean next() throws IOException;
+abstract class PositionIndexCursor extends SortedCursor<PositionIndexCursor> {
+    long firstNumber;
+    boolean hasDefaultPartitionKey;
+    int count;
+    int segmentNumber;
 
-    long keyHigh();
+    final long keyHigh() {
+        return keyHigh;
+    }
 
-    long keyLow();
+    final long keyLow() {
+        return keyLow;
+    }
 
     /** First stream version or partition sequence that the entry covers. */
-    long firstVersionOrSequence();
+    final long firstVersionOrSequence() {
+        return firstNumber;
+    }
 
     /** Like {@link FoundEvent#hasDefaultPartitionKey}; always false for partitions. */
-    boolean hasDefaultPartitionKey();
+    final boolean hasDefaultPartitionKey() {
+        return hasDefaultPartitionKey;
+    }
 
     /** Number of events that the entry covers. */
-    int eventCount();
+    final int eventCount() {
+        return count;
+    }
 
-    int segmentNumber();
+    final int segmentNumber() {
+        return segmentNumber;
+    }
 
     /** Returns the frame offset, in 8-byte units, of the entry's event at {@code index}. */
-    int frameOffsetUnits(int index) throws IOException;
+    abstract int frameOffsetUnits(int index) throws IOException;
+
+    /** Takes over the fields of another cursor's current entry. */
+    final void copyEntry(PositionIndexCursor source) {
+        keyHigh = source.keyHigh;
+        keyLow = source.keyLow;
+        firstNumber = source.firstNumber;
+        hasDefaultPartitionKey = source.hasDefaultPartitionKey;
+        count = source.count;
+        segmentNumber = source.segmentNumber;
+    }
+
+    @Override
+    protected final int compareRest(PositionIndexCursor other) {
+        return Long.compare(firstNumber, other.firstNumber);
+    }
 }

@@ -12,10 +12,14 @@ final class PositionIndexFile {
 
     private final IndexFile file;
     private final IndexEntrySearch search;
+    private final long postingsOffset;
+    private final long postingCount;
 
     PositionIndexFile(IndexFile file) {
         this.file = file;
         this.search = new IndexEntrySearch(file, KEY_WORDS);
+        this.postingsOffset = file.header().postingsOffset();
+        this.postingCount = file.header().postingCount();
     }
 
     IndexFile file() {
@@ -152,12 +156,15 @@ final class PositionIndexFile {
 
     /** Returns the frame offset, in 8-byte units, of the entry's event at {@code index}. */
     private int units(long at, long index, int count) throws CorruptIndexException {
-        if (index == count - 1) return (int) lastLocation(at);
+        return index == count - 1 ? (int) lastLocation(at) : file.getInt(postingOffset(at, index));
+    }
+
+    private long postingOffset(long at, long index) throws CorruptIndexException {
         long posting = file.longAt(at + PositionIndexEntryLayout.FIRST_POSTING_OFFSET) + index;
-        if (posting < 0 || posting >= file.header().postingCount()) {
+        if (posting < 0 || posting >= postingCount) {
             throw file.corrupt("the entry at " + at + " has invalid posting " + posting);
         }
-        return file.getInt(file.header().postingsOffset() + posting * Integer.BYTES);
+        return postingsOffset + posting * Integer.BYTES;
     }
 
     private long lastLocation(long at) {
@@ -240,8 +247,9 @@ final class PositionIndexFile {
         }
     }
 
-    private final class FileCursor extends AbstractPositionIndexCursor {
+    private final class FileCursor extends PositionIndexCursor {
         private final Positions entries;
+        private final IndexFile.Window postings = file.new Window();
         private long at;
 
         FileCursor(Positions entries) {
@@ -249,7 +257,7 @@ final class PositionIndexFile {
         }
 
         @Override
-        public boolean next() throws CorruptIndexException {
+        protected boolean next() throws CorruptIndexException {
             at = entries.next();
             if (at < 0) return false;
             keyHigh = file.longAt(at + PositionIndexEntryLayout.KEY_HIGH_OFFSET);
@@ -262,8 +270,10 @@ final class PositionIndexFile {
         }
 
         @Override
-        public int frameOffsetUnits(int index) throws CorruptIndexException {
-            return PositionIndexFile.this.units(at, index, count);
+        int frameOffsetUnits(int index) throws CorruptIndexException {
+            return index == count - 1
+                    ? (int) lastLocation(at)
+                    : file.intAt(postings.position(postingOffset(at, index), Integer.BYTES));
         }
     }
 }

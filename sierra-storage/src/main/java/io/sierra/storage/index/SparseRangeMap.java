@@ -75,11 +75,11 @@ final class SparseRangeMap {
     /** Returns a sorted cursor over all ranges. The index must no longer be written to. */
     PositionIndexCursor cursor(int segment) {
         Iterator<Map.Entry<RangeKey, Range>> entries = ranges.entrySet().iterator();
-        return new AbstractPositionIndexCursor() {
+        return new PositionIndexCursor() {
             private long state;
 
             @Override
-            public boolean next() {
+            protected boolean next() {
                 if (!entries.hasNext()) return false;
                 Map.Entry<RangeKey, Range> entry = entries.next();
                 Range range = entry.getValue();
@@ -94,7 +94,7 @@ final class SparseRangeMap {
             }
 
             @Override
-            public int frameOffsetUnits(int index) {
+            int frameOffsetUnits(int index) {
                 return postings.get(state, index);
             }
         };

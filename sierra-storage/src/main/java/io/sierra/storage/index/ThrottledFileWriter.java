@@ -35,6 +35,9 @@ public final class ThrottledFileWriter {
 
     /** Syncs and pauses if enough bytes have been written since the last pause. */
     public void maybeThrottle(long fileOffset) throws IOException {
+        if (fileOffset - lastPauseOffset < WritePace.MIN_BYTES_PER_SYNC) {
+            return; // choosing the pace examines all files of the bucket
+        }
         WritePace current = pace.get();
         if (current.isSyncDue(fileOffset - lastPauseOffset)) {
             file.sync();

@@ -16,10 +16,12 @@ public enum WritePace {
     PROMPT(1 << 20, 0, Long.MAX_VALUE, 0),
 
     /** Moderate throttling: for segment indexes, and runs that lookups or merges wait for. */
-    STEADY(256 << 10, 2, 16 << 20, 20),
+    STEADY(WritePace.MIN_BYTES_PER_SYNC, 2, 16 << 20, 20),
 
     /** Heavy throttling: for runs that nothing waits for. */
-    LEISURELY(256 << 10, 5, 4 << 20, 100);
+    LEISURELY(WritePace.MIN_BYTES_PER_SYNC, 5, 4 << 20, 100);
+
+    static final int MIN_BYTES_PER_SYNC = 256 << 10;
 
     private final int bytesPerSync;
     private final int pauseFactor;

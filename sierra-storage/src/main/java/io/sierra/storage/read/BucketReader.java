@@ -169,6 +169,11 @@ public final class BucketReader {
                 : null;
     }
 
+    /** See {@link BucketIndex#canHoldEvent}. */
+    public boolean canHoldEvent(EventId id) {
+        return index.canHoldEvent(id.mostSignificantBits());
+    }
+
     /** Loads index data and frames concurrently. Leaves errors to the actual reads. */
     public void prefetch(IndexPrefetchBatch wanted) {
         try {

@@ -14,16 +14,27 @@ final class CursorHeapTest {
     private static final long[] WORDS = {0, 1, Long.MAX_VALUE, Long.MIN_VALUE, -1};
 
     private static final Comparator<Item> ORDER =
-            Comparator.comparing(Item::word, Long::compareUnsigned).thenComparingInt(Item::rest);
+            Comparator.comparing(Item::high, Long::compareUnsigned)
+                    .thenComparing(Item::low, Long::compareUnsigned)
+                    .thenComparingInt(Item::rest);
 
-    private record Item(long word, int rest, int cursor) {}
+    private record Item(long high, long low, int rest, int cursor) {}
 
-    private static final class Cursor {
+    private static final class Cursor extends SortedCursor<Cursor> {
         final List<Item> items = new ArrayList<>();
         int position = -1;
 
-        boolean next() {
-            return ++position < items.size();
+        @Override
+        protected boolean next() {
+            if (++position == items.size()) return false;
+            keyHigh = item().high();
+            keyLow = item().low();
+            return true;
+        }
+
+        @Override
+        protected int compareRest(Cursor other) {
+            return Integer.compare(item().rest(), other.item().rest());
         }
 
         Item item() {
@@ -42,18 +53,14 @@ final class CursorHeapTest {
                     cursor.items.add(
                             new Item(
                                     WORDS[random.nextInt(WORDS.length)],
+                                    WORDS[random.nextInt(WORDS.length)],
                                     random.nextInt(3),
                                     number));
                 }
                 cursor.items.sort(ORDER);
                 cursors.add(cursor);
             }
-            CursorHeap<Cursor> heap =
-                    new CursorHeap<>(
-                            cursors,
-                            Cursor::next,
-                            cursor -> cursor.item().word(),
-                            Comparator.comparing(Cursor::item, ORDER));
+            CursorHeap<Cursor> heap = new CursorHeap<>(cursors);
 
             List<Item> merged = new ArrayList<>();
             while (heap.next()) {

@@ -6,6 +6,7 @@ import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
@@ -55,21 +56,14 @@ class IndexEntrySearchTest {
                 .writeEvents(
                         IndexFileHeader.of(ID, 0, count, 0),
                         new EventIdIndexCursor() {
-                            private int at = -1;
+                            private final Iterator<Entry> rest = sorted.iterator();
 
                             @Override
-                            public boolean next() {
-                                return ++at < sorted.size();
-                            }
-
-                            @Override
-                            public long hash() {
-                                return sorted.get(at).hash;
-                            }
-
-                            @Override
-                            public long location() {
-                                return sorted.get(at).location;
+                            protected boolean next() {
+                                if (!rest.hasNext()) return false;
+                                Entry entry = rest.next();
+                                setEntry(entry.hash, entry.location);
+                                return true;
                             }
                         });
         try (Arena arena = Arena.ofConfined();
