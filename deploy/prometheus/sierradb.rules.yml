@@ -457,7 +457,7 @@ groups:
           summary: "{{ $labels.instance }} spends {{ $value | humanizePercentage }} of its time in garbage collection pauses"
           description: "The heap is too small. Increase SIERRA_HEAP."
 
-      # ZGC does not pause when the heap is too small. It collects continuously, and stalls threads that allocate.
+      # ZGC, if the operator chooses it, does not pause when the heap is too small. It collects continuously, and stalls threads that allocate.
       - alert: SierraDBHeapTooSmall
         expr: >-
           sum by (job, namespace, cluster, instance) (rate(jvm_gc_collection_seconds_sum{gc=~".*Cycles"}[5m])) > 0.5

@@ -7,8 +7,8 @@ import java.util.List;
  * a file by its position in the donor's file listing, never by its path.
  */
 sealed interface CloneRequest {
-    /** Fills five frames of the transport, and keeps a reply a small object for the collector. */
-int CHUNK_BYTES = 236 << 10;
+    /** Fills five frames of the transport, and keeps a reply below G1's humongous object size. */
+    int CHUNK_BYTES = 236 << 10;
 
     /** Asks whether the node can be a donor. */
     record Describe() implements CloneRequest {}

@@ -842,8 +842,8 @@ public final class ClusterManager {
         if (membership.identity().incarnation() == next) {
             LOG.warn(
                     "the data directory of this node is an old copy or has lost synced writes. The"
-                            + " node rejoins as a new member and replicates the missing data from the"
-                            + " other nodes");
+                        + " node rejoins as a new member and replicates the missing data from the"
+                        + " other nodes");
             Member self = new Member(identity.nodeIndex(), next);
             remote.beginIncarnation(self);
             replicas.beginIncarnation(self);

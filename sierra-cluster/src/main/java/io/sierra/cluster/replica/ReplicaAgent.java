@@ -222,9 +222,7 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
-    /**
-     * Queues a message, which counts against the transport's limit until this closes its buffer.
-     */
+    /** Queues a message, which counts against the transport's limit until it has been handled. */
     void receiveLarge(int node, MessageCodec.Envelope envelope, OffHeapBytes buffer) {
         long arrival = clock.read();
         mailbox.execute(() -> {

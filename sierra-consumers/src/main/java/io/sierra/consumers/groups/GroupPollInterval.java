@@ -8,8 +8,8 @@ final class GroupPollInterval {
     private static final long MIN_MILLIS = 100;
     private static final long MILLIS_PER_GROUP = 1;
 
-    /** Well below the gap that {@link MemberTimeoutDetector} takes for a pause of the process. */
-    private static final long MAX_MILLIS = 2_000;
+    /** A join can wait for three intervals, and clients treat 5 seconds of silence as a failure. */
+    private static final long MAX_MILLIS = 1_000;
 
     private GroupPollInterval() {}
 

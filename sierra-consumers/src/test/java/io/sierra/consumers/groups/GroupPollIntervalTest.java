@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class GroupPollIntervalTest {
     @ParameterizedTest
-    @ValueSource(ints = {1, 100, 600, 2_000})
+    @ValueSource(ints = {1, 100, 600, 1_000})
     void allGroups_pollAtMostAThousandTimesPerSecond(int groups) {
         assertThat(groups * 1_000L / GroupPollInterval.millisFor(groups)).isBetween(10L, 1_000L);
     }

@@ -146,6 +146,16 @@ final class LauncherScriptTest {
         assertThat(start(builder).out).doesNotContain("-XX:-Use");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"-XX:-UseTransparentHugePages", "-XX:+UseLargePages"})
+    void userSelectsPageSize_getsNoTransparentHugePages(String flag) throws Exception {
+        build();
+        ProcessBuilder builder = launcher();
+        builder.environment().put("JAVA_TOOL_OPTIONS", flag);
+
+        assertThat(start(builder).out).contains("Main").doesNotContain("+UseTransparentHugePages");
+    }
+
     /** Covers the locales of cron and systemd, and an uninstalled locale forwarded by ssh. */
     @Test
     void nonUtf8Locale_isReplacedByUtf8Locale() throws Exception {

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * all accepted requests.
  */
 public final class Mailbox {
-    /** So many requests fill a batch well enough that the owner need not wait for the sender's. */
-    private static final int WAKE_UP_COUNT = 32;
+    /** The queue length at which the owner is woken before the sender's batch ends. */
+    private static final int WAKE_UP_THRESHOLD = 32;
 
     private final int capacity;
     private final AtomicReference<@Nullable MailboxEntry> newest = new AtomicReference<>();
@@ -64,7 +64,7 @@ public final class Mailbox {
             request.next = (AppendRequest) last;
             request.number = number;
         } while (!newest.compareAndSet(last, request));
-        if (!isDeferred || number == WAKE_UP_COUNT) {
+        if (!isDeferred || number == WAKE_UP_THRESHOLD) {
             wakeUp();
         }
         return true;

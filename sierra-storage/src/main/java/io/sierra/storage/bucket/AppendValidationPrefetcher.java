@@ -108,8 +108,8 @@ final class AppendValidationPrefetcher {
     }
 
     /**
-     * Returns the hint for the id of {@code events[index]}, which an index {@linkplain
-     * BucketReader#canHoldEvent can hold}. Prefetches the following ids if necessary.
+     * Returns the hint for the id of {@code events[index]}. Prefetches the following ids if
+     * necessary.
      */
     PrefetchedLookup hintOfEvent(EventId id, List<NewEvent> events, int index) {
         long high = id.mostSignificantBits();
@@ -130,7 +130,8 @@ final class AppendValidationPrefetcher {
         window.clear();
         addIds(events, index, window);
         reader.prefetch(window);
-        nextInWindow = 1;
-        return PrefetchedLookup.of(window, 0);
+        n = window.indexOfEvent(high, low, /* from= */ 0);
+        nextInWindow = n + 1;
+        return n < 0 ? PrefetchedLookup.NONE : PrefetchedLookup.of(window, n);
     }
 }

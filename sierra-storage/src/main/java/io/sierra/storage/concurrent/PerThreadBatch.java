@@ -44,13 +44,14 @@ public final class PerThreadBatch {
     /** Runs the deferred signals, and continues batching. Call this before the thread blocks. */
     public static void flush() {
         List<Runnable> signals = OF_THREAD.get().signals;
-        signals.forEach(Runnable::run);
-        signals.clear();
+        while (!signals.isEmpty()) {
+            signals.removeLast().run(); // after an exception, the next flush runs the others
+        }
     }
 
     /** Runs the deferred signals, and stops batching. */
     public static void end() {
-        flush();
         OF_THREAD.get().isOpen = false;
+        flush();
     }
 }

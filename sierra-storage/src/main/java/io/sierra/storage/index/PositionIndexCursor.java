@@ -43,7 +43,7 @@ abstract class PositionIndexCursor extends SortedCursor<PositionIndexCursor> {
     /** Returns the frame offset, in 8-byte units, of the entry's event at {@code index}. */
     abstract int frameOffsetUnits(int index) throws IOException;
 
-    /** Takes over the fields of another cursor's current entry. */
+    /** Copies the fields of another cursor's current entry. */
     final void copyEntry(PositionIndexCursor source) {
         keyHigh = source.keyHigh;
         keyLow = source.keyLow;
