@@ -178,7 +178,8 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         if (length <= 0) return 0;
         // The number follows the name, so the read stays within the row.
         long word = Long.reverseBytes((long) LONG.get(bytes, nameStart + offset));
-        return length >= Long.BYTES ? word : word & -1L << (Long.BYTES - length) * Byte.SIZE;
+        int paddingBits = Math.max(0, Long.BYTES - length) * Byte.SIZE;
+        return word & (-1L << paddingBits);
     }
 
     boolean hasKeyOf(CatalogueRow other) {

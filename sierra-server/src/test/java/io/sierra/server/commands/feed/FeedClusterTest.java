@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,11 +93,11 @@ final class FeedClusterTest {
             cluster.startAll();
             try (FeedClient writer = new FeedClient(cluster.connect(0));
                     FeedClient consumer = new FeedClient(cluster.connect(1))) {
-                String token = consumer.drain("").token();
+                String token = pollOneEvent(consumer, "").token();
                 List<String> streams = appendInDistinctMilliseconds(writer, 12);
 
                 for (String stream : streams) {
-                    Page page = consumer.poll(token, "COUNT", 1);
+                    Page page = pollOneEvent(consumer, token);
                     assertThat(page.streams()).containsExactly(stream);
                     token = page.token();
                 }
@@ -292,5 +293,19 @@ final class FeedClusterTest {
             }
         }
         return streams;
+    }
+
+    /** Polls without blocking. Resends the token while a new cluster's node knows no leader. */
+    private static Page pollOneEvent(FeedClient consumer, String token) throws Exception {
+        AtomicReference<RespReply> reply = new AtomicReference<>();
+        RealCluster.awaitValue(
+                "the condition that the node knows all leaders",
+                () -> {
+                    consumer.sendPoll(token, "COUNT", 1);
+                    reply.set(consumer.receive());
+                    return !reply.get().text().matches("TRYAGAIN partition \\d+ has no leader.*");
+                },
+                true);
+        return FeedClient.pageOf(Objects.requireNonNull(reply.get()));
     }
 }
