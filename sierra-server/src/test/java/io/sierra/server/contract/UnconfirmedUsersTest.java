@@ -13,9 +13,7 @@ import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -171,15 +169,12 @@ final class UnconfirmedUsersTest {
 
     /** Waits until all partitions have moved, and returns the node that stores the users. */
     private static int holderOfUsers(RealCluster cluster) throws InterruptedException {
+        cluster.awaitPlacement();
         Node node = cluster.node(0);
-        Supplier<List<ClusterStatus.Partition>> partitions =
-                () -> Objects.requireNonNull(node.cluster()).status().partitions();
-        RealCluster.await(
-                "no partition moves",
-                () -> partitions.get().stream().allMatch(p -> p.voters().equals(p.wanted())));
         int partitionId =
                 node.partitioning().partitionOf(SystemStreams.USERS.defaultPartitionKey());
-        return partitions.get().get(partitionId).voters().getFirst();
+        ClusterStatus status = Objects.requireNonNull(node.cluster()).status();
+        return status.partitions().get(partitionId).voters().getFirst();
     }
 
     @Test

@@ -189,6 +189,28 @@ public final class RealCluster implements AutoCloseable {
         }
     }
 
+    /**
+     * Waits until a new cluster has moved its partitions from the founder to their nodes. A
+     * partition briefly has no leader while it moves.
+     */
+    public void awaitPlacement() throws InterruptedException {
+        for (int i = 0; i < running.length; i++) {
+            LocalNode node = get(i).node();
+            await(
+                    "each partition is on its nodes",
+                    () -> isPlaced(requireNonNull(node.cluster()).status()));
+        }
+    }
+
+    private static boolean isPlaced(@Nullable ClusterStatus status) {
+        return status != null && status.partitions().stream().allMatch(RealCluster::isPlaced);
+    }
+
+    private static boolean isPlaced(ClusterStatus.Partition partition) {
+        return partition.wanted().contains(partition.leader())
+                && partition.voters().equals(partition.wanted());
+    }
+
     private boolean isComplete(@Nullable ClusterStatus status) {
         return status != null
                 && status.partitions().stream()

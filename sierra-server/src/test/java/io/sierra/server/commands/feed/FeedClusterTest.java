@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -91,13 +90,14 @@ final class FeedClusterTest {
             throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 2, 1)) {
             cluster.startAll();
+            cluster.awaitPlacement();
             try (FeedClient writer = new FeedClient(cluster.connect(0));
                     FeedClient consumer = new FeedClient(cluster.connect(1))) {
-                String token = pollOneEvent(consumer, "").token();
+                String token = consumer.drain("").token();
                 List<String> streams = appendInDistinctMilliseconds(writer, 12);
 
                 for (String stream : streams) {
-                    Page page = pollOneEvent(consumer, token);
+                    Page page = consumer.poll(token, "COUNT", 1);
                     assertThat(page.streams()).containsExactly(stream);
                     token = page.token();
                 }
@@ -293,19 +293,5 @@ final class FeedClusterTest {
             }
         }
         return streams;
-    }
-
-    /** Polls without blocking. Resends the token while a new cluster's node knows no leader. */
-    private static Page pollOneEvent(FeedClient consumer, String token) throws Exception {
-        AtomicReference<RespReply> reply = new AtomicReference<>();
-        RealCluster.awaitValue(
-                "the condition that the node knows all leaders",
-                () -> {
-                    consumer.sendPoll(token, "COUNT", 1);
-                    reply.set(consumer.receive());
-                    return !reply.get().text().matches("TRYAGAIN partition \\d+ has no leader.*");
-                },
-                true);
-        return FeedClient.pageOf(Objects.requireNonNull(reply.get()));
     }
 }
